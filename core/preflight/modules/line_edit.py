@@ -9,9 +9,10 @@ from collections.abc import Callable
 
 import msgspec
 
+from preflight.project.parsing.regexes import REGEX_TIMEOUT_S, compile_regex
+
 DEFAULT_MARKER = "# {mark} PREFLIGHT BLOCK"
 
-_REGEX_TIMEOUT_S = 2
 _BOMS = {
     codecs.BOM_UTF8: "utf-8",
     codecs.BOM_UTF16_LE: "utf-16-le",
@@ -56,7 +57,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         try:
             text = self._edit_lines(text) if self.replace is None else self._substitute(text)
         except TimeoutError as exc:
-            message = f"takes more than {_REGEX_TIMEOUT_S} s to search: simplify regex"
+            message = f"takes more than {REGEX_TIMEOUT_S} s to search: simplify regex"
             raise ValueError(message) from exc
         return bom + text.encode(encoding, "surrogateescape")
 
@@ -74,15 +75,15 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         return "".join(lines)
 
     def _substitute(self, text: str) -> str:
-        import regex  # slow to import, but unlike re it has a timeout
+        import regex  # deferred: slow to import
 
         ending = "\r\n" if text.count("\r\n") == text.count("\n") > 0 else "\n"
-        pattern, replacement = regex.compile(self.regex, regex.MULTILINE), self.replace or ""
+        pattern, replacement = compile_regex(self.regex, re.MULTILINE), self.replace or ""
         try:
-            edited = pattern.sub(replacement, text.replace(ending, "\n"), timeout=_REGEX_TIMEOUT_S)
+            edited = pattern.sub(replacement, text.replace(ending, "\n"), timeout=REGEX_TIMEOUT_S)
         except (regex.error, IndexError) as exc:
             raise ValueError(f"cannot be edited, because replace is invalid: {exc}") from exc
-        if pattern.sub(replacement, edited, timeout=_REGEX_TIMEOUT_S) != edited:
+        if pattern.sub(replacement, edited, timeout=REGEX_TIMEOUT_S) != edited:
             raise ValueError("would change again on every run: make regex skip the replaced text")
         return edited.replace("\n", ending)
 
@@ -149,19 +150,15 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
 def check_regex(pattern: str) -> None:
     """Raise ``ValueError`` if the regular expression is invalid."""
-    import regex
-
     try:
-        regex.compile(pattern)
-    except regex.error as exc:
+        compile_regex(pattern)
+    except ValueError as exc:
         raise ValueError(f"regex is not a valid regular expression: {exc}") from exc
 
 
 def _search(pattern: str, lines: list[str]) -> set[str]:
     """Return the lines that contain a match, within one time limit for all of them."""
-    import regex
-
-    search, deadline = regex.compile(pattern).search, time.process_time() + _REGEX_TIMEOUT_S
+    search, deadline = compile_regex(pattern).search, time.process_time() + REGEX_TIMEOUT_S
     return {
         line
         for line in lines

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Protocol, cast
 import msgspec
 
 from preflight.events.masking import truncate
+from preflight.project.parsing.regexes import compile_regex
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import is_lone_template
 from preflight.project.templating.template import has_template
@@ -82,17 +83,16 @@ def _validator(schema: dict[str, object]) -> _Validator:
 def _pattern(
     validator: object, pattern: str, instance: object, schema: object
 ) -> Iterator[ValidationError]:
-    import regex  # unlike re, it supports timeouts
     from jsonschema.exceptions import ValidationError
 
     if not isinstance(instance, str):
         return
     try:
-        if regex.search(pattern, instance, timeout=_PATTERN_S) is None:
+        if compile_regex(pattern).search(instance, timeout=_PATTERN_S) is None:
             yield ValidationError(f"{truncate(repr(instance))} does not match {pattern!r}")
     except TimeoutError:
         yield ValidationError(f"the pattern {pattern!r} takes more than {_PATTERN_S} s to match")
-    except regex.error as exc:
+    except ValueError as exc:
         yield ValidationError(f"the pattern {pattern!r} is invalid: {exc}")
 
 

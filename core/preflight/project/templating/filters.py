@@ -16,6 +16,7 @@ from jinja2.exceptions import TemplateError
 from jinja2.runtime import Context
 
 from preflight.errors import ConfigError
+from preflight.project.parsing.regexes import REGEX_TIMEOUT_S, compile_regex
 from preflight.project.parsing.source import parse_source
 from preflight.project.templating.values import MAX_TEXT, Missing, as_map, as_text, plain
 
@@ -103,11 +104,13 @@ def _regex_replace(
     multiline: bool = False,
     count: int = 0,
 ) -> str:
+    import regex  # deferred: slow to import
+
     template, size = _text(replacement), 0
     if re.search("[\x01-\x07]", template):  # Jinja reads '\1' as an octal escape
         raise TemplateError(r"regex_replace: write \\1, with two backslashes, for a group")
 
-    def expand(match: re.Match[str]) -> str:
+    def expand(match: regex.Match[str]) -> str:
         nonlocal size
         text = match.expand(template)
         size += len(text)
@@ -116,8 +119,12 @@ def _regex_replace(
 
     flags = (re.IGNORECASE if ignorecase else 0) | (re.MULTILINE if multiline else 0)
     try:
-        return re.sub(_text(pattern), expand, _text(value), count=count, flags=flags)
-    except re.error as exc:
+        compiled = compile_regex(_text(pattern), flags)
+        return compiled.sub(expand, _text(value), count=count, timeout=REGEX_TIMEOUT_S)
+    except TimeoutError as exc:
+        message = f"regex_replace takes more than {REGEX_TIMEOUT_S} s: simplify the pattern"
+        raise TemplateError(message) from exc
+    except (ValueError, IndexError, regex.error) as exc:
         raise TemplateError(f"regex_replace: {exc}") from exc
 
 

@@ -86,6 +86,8 @@ BLOCK = "# BEGIN PREFLIGHT BLOCK\n{}\n# END PREFLIGHT BLOCK\n"
     [
         ("a=1\n#a=2\nb\n", {"regex": r"^#?a=\d$", "line": r"a=\1"}, "a=1\na=\\1\nb\n"),
         ("a1\nb\na2\n", {"regex": r"\d$", "ensure": "absent"}, "b\n"),
+        ("keep\ncd ${d}\n", {"regex": r"\${d}", "ensure": "absent"}, "keep\n"),
+        ("cd ${dir}\n", {"regex": r"\${dir}", "replace": "/srv"}, "cd /srv\n"),
         ("a=1\nb=1\n", {"regex": r"^(\w)=1$", "replace": r"\1=2"}, "a=2\nb=2\n"),
         (
             "a\nexit 0\n",
@@ -117,7 +119,7 @@ async def test_blocks_and_regular_expressions(bench, config, before, args, after
     ],
 )
 async def test_refused_edit_keeps_the_file(bench, config, monkeypatch, args, message):
-    monkeypatch.setattr("preflight.modules.line_edit._REGEX_TIMEOUT_S", 0.2)
+    monkeypatch.setattr("preflight.modules.line_edit.REGEX_TIMEOUT_S", 0.2)
     text = f";BEGIN\n{'a' * 80}!\n"
     config.write_text(text)
     with pytest.raises(ModuleError, match=message):

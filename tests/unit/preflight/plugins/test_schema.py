@@ -107,6 +107,12 @@ def test_rejects_excessive_nesting() -> None:
         Schema(deep)
 
 
+def test_braces_in_a_pattern_are_literal() -> None:
+    schema = Schema({"type": "object", "properties": {"p": {"pattern": "-{d}"}}})
+    assert not schema.violations({"p": "pc-{d}"})
+    assert "does not match" in schema.violations({"p": "pc"})[0]
+
+
 def test_slow_pattern_times_out() -> None:
     schema = Schema({"type": "object", "properties": {"p": {"pattern": "^(a|aa)+$"}}})
     (errors,) = schema.violations({"p": "a" * 5000 + "b"})

@@ -20,6 +20,7 @@ def evaluate(expression):
     ("expression", "expected"),
     [
         (r"'V1.2' | regex_replace('^v(.*)', '\\1', ignorecase=true)", "1.2"),
+        ("'pc-{id}' | regex_replace('{id}', '7')", "pc-7"),
         ("['aa'] | map('regex_replace', 'a', 'b', count=1) | list", ["ba"]),
         ("a | combine(b)", {"n": {"y": 2}}),
         ("[a, b] | combine(recursive=true)", {"n": {"x": 1, "y": 2}}),
@@ -39,9 +40,11 @@ def test_result(expression, expected):
 @pytest.mark.parametrize(
     ("expression", "message"),
     [
-        ("'a' | regex_replace('(')", "unterminated"),
+        ("'a' | regex_replace('(')", "regex_replace: missing"),
+        (r"'a' | regex_replace('a', '\\2')", "regex_replace: .*group"),
+        (r"'a' | regex_replace('a', '\\g<name>')", "regex_replace: .*group"),
         (r"'a' | regex_replace('(a)', '\1')", "two backslashes"),
-        ("('a' * 999) | regex_replace('a', 'b' * 99999)", "more than"),
+        ("('a' * 999) | regex_replace('a', 'b' * 99999)", "produces more than"),
         ("a | combine(1)", "expects maps"),
         ("'-->' | comment('xml')", "would end it"),
         ("'!' | b64decode", "not base64"),
@@ -56,6 +59,12 @@ def test_result(expression, expected):
 def test_bad_input(expression, message):
     with pytest.raises(PreflightError, match=message):
         evaluate(expression)
+
+
+def test_regex_replace_has_a_time_limit(monkeypatch):
+    monkeypatch.setattr("preflight.project.templating.filters.REGEX_TIMEOUT_S", 0.05)
+    with pytest.raises(PreflightError, match="simplify the pattern"):
+        evaluate("('a' * 80 ~ '!') | regex_replace('^(a|aa)+$')")
 
 
 def test_quoted_text_survives_a_shell():
