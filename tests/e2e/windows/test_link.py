@@ -108,6 +108,15 @@ async def test_oversized_response_is_rejected(fake_server):
             await assert_responds(target)
 
 
+@pytest.mark.parametrize("auth", ["ntlm", "credssp"])
+async def test_oversized_login_challenge_is_rejected(tmp_path, auth):
+    with wsman(tmp_path, fake_agent=True, methods=(auth,)) as server:
+        server.challenge_body = b"x" * 9_000_000
+        with pytest.raises(TargetUnreachable, match="larger than 8 MiB"):
+            async with connect(server, auth=auth):
+                pass
+
+
 async def test_busy_gateway_is_retried(fake_server):
     async with connect(fake_server) as target:
         fake_server.inject("Send", (503, b"<html>later</html>"), times=2)

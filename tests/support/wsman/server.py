@@ -47,6 +47,7 @@ class Server:
     port: int = 0
     seen: list[str] = field(default_factory=list)
     refused: bool = False  # set this to reject all further logins
+    challenge_body: bytes = b""  # sent with each authentication challenge
     connections: int = 0
     logins: int = 0
     injections: list[Injection] = field(default_factory=list)
@@ -116,7 +117,8 @@ class _Handler(BaseHTTPRequestHandler):
             self.state.logins += 1
             challenge = self.identity.authenticate(authorization)
             if challenge is not None:
-                self._respond(401, headers=[("WWW-Authenticate", challenge)])
+                headers = [("WWW-Authenticate", challenge)]
+                self._respond(401, self.state.challenge_body, headers=headers)
                 return
         if not self.identity.user or self.state.refused:
             offers = self.identity.offers()

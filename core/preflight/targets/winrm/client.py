@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import ssl
 from collections.abc import Iterator
-from typing import Literal, cast
+from typing import Any, Literal, cast
 
 import requests
 from requests.adapters import HTTPAdapter
 from requests.auth import AuthBase, HTTPBasicAuth
 from requests_ntlm import HttpNtlmAuth
+from urllib3 import HTTPResponse
 from urllib3.util.ssl_ import create_urllib3_context
 from winrm.protocol import Protocol
 
@@ -57,10 +58,9 @@ class Client:
         session = requests.Session()
         session.trust_env = False  # ignore proxies and CA bundles named by the environment
         session.verify = (config.ca_file or True) if config.verify_tls else False
-        if config.verify_tls:
-            session.mount("https://", _TlsAdapter())
+        session.mount("http://", _SizeLimitAdapter())
+        session.mount("https://", _TlsAdapter() if config.verify_tls else _SizeLimitAdapter())
         session.headers.update(transport.default_headers)
-        session.hooks["response"].append(_limit_size)
         if config.auth == "certificate":
             session.cert = (config.certificate, config.key)
             session.headers["Authorization"] = _CERTIFICATE_AUTH
@@ -79,7 +79,35 @@ class Client:
         self._protocol.transport.close_session()
 
 
-class _TlsAdapter(HTTPAdapter):
+class _SizeLimitedResponse(requests.Response):
+    """A response with a limit on its decompressed size, for which requests has no option."""
+
+    def iter_content(self, *args: Any, **options: Any) -> Iterator[bytes]:  # noqa: ANN401
+        """Yield the body in chunks. Raises :class:`ResponseTooLargeError`."""
+        size = 0
+        for chunk in cast("Iterator[bytes]", super().iter_content(*args, **options)):
+            size += len(chunk)
+            if size > MAX_RESPONSE_BYTES:
+                self.close()
+                raise ResponseTooLargeError(
+                    f"the response is larger than {MAX_RESPONSE_BYTES >> 20} MiB"
+                )
+            yield chunk
+
+
+class _SizeLimitAdapter(HTTPAdapter):
+    """Limits every response. A session hook would miss those of an NTLM or CredSSP handshake."""
+
+    def build_response(
+        self, req: requests.PreparedRequest, resp: HTTPResponse
+    ) -> requests.Response:
+        """Return the usual response as a :class:`_SizeLimitedResponse`."""
+        response = _SizeLimitedResponse()
+        vars(response).update(vars(super().build_response(req, resp)))
+        return response
+
+
+class _TlsAdapter(_SizeLimitAdapter):
     """Verifies certificates without the strict RFC 5280 checks that Python 3.13 turned on.
 
     Certificates of small private authorities often fail them, and older Pythons accept those.
@@ -109,21 +137,3 @@ def _auth_handler(config: WinrmConfig) -> AuthBase:
             return HttpCredSSPAuth(config.username, config.password, minimum_version=2)
         case _:
             return HttpNtlmAuth(config.username, config.password)
-
-
-def _limit_size(response: requests.Response, *_args: object, **_options: object) -> None:
-    """Limit the decompressed size of one response, for which requests has no option."""
-    stream = response.raw.stream
-
-    def limited(*args: object, **options: object) -> Iterator[bytes]:
-        size = 0
-        for chunk in stream(*args, **options):
-            size += len(chunk)
-            if size > MAX_RESPONSE_BYTES:
-                response.close()
-                raise ResponseTooLargeError(
-                    f"the response is larger than {MAX_RESPONSE_BYTES >> 20} MiB"
-                )
-            yield chunk
-
-    response.raw.stream = limited
