@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import threading
 import time
 
 import pytest
@@ -128,6 +129,23 @@ async def test_shell_lost_between_tasks_is_replaced(server):
         server.shells.close_all()
         assert await target.call(COUNT, {}) == {"calls": 1}
         assert server.seen.count("Create") == 2
+
+
+async def test_replaced_session_releases_its_shell_and_threads(fake_server, monkeypatch):
+    earlier = set(threading.enumerate())
+    monkeypatch.setattr("preflight.targets.winrm.link.RECONNECT_S", 0)
+    async with connect(fake_server) as target:
+        await assert_responds(target)
+        threads = [new for new in set(threading.enumerate()) - earlier if "winrm" in new.name]
+        assert len(threads) == 2
+        outage = fake_server.inject("Send", "drop", times=99)
+        with pytest.raises(TargetError, match="outcome is unknown"):
+            await assert_responds(target)
+        outage.times = 0
+        await assert_responds(target)
+        assert fake_server.seen.count("Create") == 2
+        assert len(fake_server.shells.open) == 1
+        await eventually(lambda: not any(thread.is_alive() for thread in threads))
 
 
 async def test_shell_lost_during_a_task_has_an_unknown_outcome(server):

@@ -189,9 +189,11 @@ class WindowsTarget:
             validate_become(become)
         async with self._opening:
             if not self._is_open(None):
-                session = Session()
+                lost, session = self._sessions.get(None), Session()
                 await session.open(self._open_link)
                 self._sessions[None] = session
+                if lost is not None:  # the target is reachable again, so the old agent can be ended
+                    await lost.close()
             if become is not None and not self._is_open(become):
                 self._sessions[become] = await self._log_on(become)
             return self._sessions[become]
