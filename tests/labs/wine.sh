@@ -11,10 +11,13 @@ lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/wine
 mkdir -p "$lab"
 cd "$lab"
 
-if ! command -v wine >/dev/null; then
+# Debian packages the preloader separately. Without it, a process occasionally fails to start,
+# because its randomly placed heap covers an address that Windows programs need.
+loader=/usr/lib/wine/wine64
+if ! command -v wine >/dev/null || [[ -e $loader && ! -e $loader-preloader ]]; then
     apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq \
-        --no-install-recommends wine wine64
+        --no-install-recommends wine wine64 wine64-preloader
 fi
 
 if [ ! -d python ]; then
