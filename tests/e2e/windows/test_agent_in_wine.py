@@ -98,6 +98,25 @@ async def test_a_script_held_open_keeps_its_exit_code(target, wine):
     await release(target)
 
 
+async def test_a_script_that_never_started_is_not_a_success(target, wine):
+    console_host = wine.drive_c / "windows/system32/conhost.exe"
+    original = console_host.rename(console_host.with_suffix(".saved"))
+    console_host.write_bytes(b"not a program")
+    try:
+        with pytest.raises(TargetError, match="exited without running the script"):
+            await target.exec("exit 7")
+    finally:
+        original.replace(console_host)
+    assert (await target.exec("exit 7")).exit_code == 7
+
+
+@pytest.mark.parametrize(
+    "script", ["[Environment]::Exit(0)", 'Remove-Item "$PSScriptRoot/*.*" -ErrorAction Stop']
+)
+async def test_an_abrupt_exit_or_emptied_temp_folder_is_a_success(target, script):
+    assert (await target.exec(script)).exit_code == 0
+
+
 async def test_upload_fails_if_the_source_changes(target, wine, tmp_path):
     class RewrittenFile(io.FileIO):
         def read(self, size):

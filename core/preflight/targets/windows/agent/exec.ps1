@@ -10,6 +10,12 @@ if ($PSStyle) {
 }
 $parseErrors = $null
 [void][Management.Automation.Language.Parser]::ParseFile($Path, [ref]$null, [ref]$parseErrors)
+try {
+    [IO.File]::Create("$Path.started").Close()
+}
+catch {
+    throw  # Stop here: without that file, the agent reports that the script did not run.
+}
 $global:LASTEXITCODE = 0
 & $Path
 if ($parseErrors) {

@@ -31,6 +31,7 @@ function Start-Program([string]$Op, [object]$Request) {
     $process = [Diagnostics.Process]::Start($info)
     $Programs[$Op] = @{
         Op = $Op
+        File = $file
         Process = $process
         Sources = @((New-Source $process.StandardOutput.BaseStream 'out'), (New-Source $process.StandardError.BaseStream 'err'))
         Sink = $process.StandardInput.BaseStream
@@ -157,6 +158,8 @@ function Watch-CancelledProgram([hashtable]$Program) {
 
 function Complete-Program([hashtable]$Program, [array]$Survivors) {
     $Programs.Remove($Program.Op)
+    # A script that empties %TEMP% removes its own file together with the marker.
+    $neverStarted = [IO.File]::Exists($Program.File) -and -not [IO.File]::Exists("$($Program.File).started")
     # Remove the script, and the files that it created under the same operation number.
     foreach ($file in [IO.Directory]::GetFiles($Agent.Folder, "$($Program.Op).*")) {
         Remove-TemporaryFile $file
@@ -166,6 +169,10 @@ function Complete-Program([hashtable]$Program, [array]$Survivors) {
             ($Agent.Console)::Listen()
         }
         Send-Data $Program.Op 'stopped' @{ how = $Program.Signal; pid = $Program.Process.Id; survivors = $Survivors }
+    }
+    elseif ($neverStarted -and $Program.Process.ExitCode -eq 0) {
+        # PowerShell exits with 0 if its console host fails to start.
+        Send-Data $Program.Op 'failed' @{ message = 'PowerShell exited without running the script: run the task again' }
     }
     else {
         Send-Data $Program.Op 'exit' @{ code = $Program.Process.ExitCode }
