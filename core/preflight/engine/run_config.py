@@ -20,8 +20,8 @@ from preflight.interfaces.module import Module, Requirements
 from preflight.interfaces.sources import DIGESTS
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.by_runtime import EVERYWHERE
-from preflight.modules.elevation import needs_elevation
+from preflight.modules.support.by_runtime import EVERYWHERE
+from preflight.modules.support.elevation import needs_elevation
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache

@@ -142,7 +142,9 @@ def _add_run(
 
 def _read_targets(run: PastRun) -> Iterator[tuple[TargetFinished, list[TaskFinished], set[str]]]:
     """Yield each target's last event, its tasks, and the keys of those that need a restart."""
-    from preflight.modules.base import REBOOT_NOTE  # slow, and not needed with a current cache
+    from preflight.modules.support.base import (
+        REBOOT_NOTE,  # slow, and not needed with a current cache
+    )
 
     # Older run records use the second wording.
     notes = (REBOOT_NOTE, "it takes a restart to be complete")

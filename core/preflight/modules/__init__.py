@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, TypeVar
 if TYPE_CHECKING:  # listing the names must not import these
     import msgspec
 
-    from preflight.modules.builtin import Builtin
+    from preflight.modules.support.builtin import Builtin
 
 T = TypeVar("T")
 

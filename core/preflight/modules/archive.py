@@ -20,10 +20,10 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.sources import file_digest, hash_in_thread
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import (
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import (
     Account,
     ControllerPath,
     Path_,
@@ -33,25 +33,25 @@ from preflight.modules.params import (
     refuse_windows_path,
     source_file,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import NEED, expect
-from preflight.modules.symlink import REPLACE_LINK
-from preflight.modules.sync import expect_capacity, fill_digests, runs_as_root
-from preflight.modules.target_files import inspect_path, remote_content
-from preflight.modules.transfer.archives import (
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import NEED, expect
+from preflight.modules.support.target_files import inspect_path, remote_content
+from preflight.modules.support.transfer.archives import (
     Index,
     load_index,
     read_archive,
     save_index,
     stays_inside,
 )
-from preflight.modules.transfer.folders import batches
-from preflight.modules.transfer.names import match_names
-from preflight.modules.transfer.plan import SyncPlan
-from preflight.modules.transfer.posix import PosixFolders
-from preflight.modules.transfer.scratch import Scratch, run_abandonable, shared_scratch
-from preflight.modules.transfer.staging import Staging, expect_space, folders_of
-from preflight.modules.transfer.tree import STAGING_NAME, Entry, Excludes, Tree
+from preflight.modules.support.transfer.folders import batches
+from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.plan import SyncPlan
+from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.scratch import Scratch, run_abandonable, shared_scratch
+from preflight.modules.support.transfer.staging import Staging, expect_space, folders_of
+from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Excludes, Tree
+from preflight.modules.symlink import REPLACE_LINK
+from preflight.modules.sync import expect_capacity, fill_digests, runs_as_root
 
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.
 _UNPACK = r"""

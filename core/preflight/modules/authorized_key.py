@@ -18,10 +18,10 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.inspection import (
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
     PathState,
     expect_file,
@@ -30,7 +30,7 @@ from preflight.modules.inspection import (
     read_path,
     too_large_error,
 )
-from preflight.modules.params import (
+from preflight.modules.support.params import (
     ControllerPath,
     Path_,
     bind,
@@ -38,9 +38,9 @@ from preflight.modules.params import (
     refuse_windows_path,
     source_text,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import assign, expect
-from preflight.modules.transfer.posix import PROLOGUE
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import assign, expect
+from preflight.modules.support.transfer.posix import PROLOGUE
 
 _User = Annotated[
     str, Meta(pattern=r"^[^-:\x00-\x1f][^:\x00-\x1f]*$", description="an account name")

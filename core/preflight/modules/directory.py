@@ -13,10 +13,11 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.inspection import (
+from preflight.modules.support.base import Applied, Diff, PosixModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.inspection import (
+    GUARDED_PARENTS,
     PROTECTED,
     PathState,
     dangling_link_error,
@@ -26,7 +27,7 @@ from preflight.modules.inspection import (
     parse_path,
     path_script,
 )
-from preflight.modules.params import (
+from preflight.modules.support.params import (
     Access,
     Account,
     Mode,
@@ -39,11 +40,8 @@ from preflight.modules.params import (
     refuse_access,
     refuse_windows_path,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import assign
-
-# The direct children of these are never removed: an empty variable easily produces such a path.
-GUARDED_PARENTS = ("/", "/usr", "/home", "/Users", "/System", "/Library", "/private", "/var")
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import assign
 
 # The target repeats the test, because only it can resolve links in the parents.
 _GUARD = r"""

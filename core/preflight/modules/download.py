@@ -16,12 +16,12 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.transfers import Part
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.content import content_at, put_content
-from preflight.modules.inspection import PathState, expect_file, expect_writable
-from preflight.modules.params import (
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.inspection import PathState, expect_file, expect_writable
+from preflight.modules.support.params import (
     Account,
     Mode,
     Path_,
@@ -31,23 +31,23 @@ from preflight.modules.params import (
     parse_mode,
     refuse_windows_path,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import expect
-from preflight.modules.target_files import (
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import expect
+from preflight.modules.support.target_files import (
     files_of,
     inspect_path,
     open_staging_beside,
     remove_staging,
 )
-from preflight.modules.transfer.http import (
+from preflight.modules.support.transfer.http import (
     Request,
     display_url,
     fetch,
     normalize_url,
     send_from_controller,
 )
-from preflight.modules.transfer.scratch import shared_scratch
-from preflight.modules.transfer.staging import folders_of, staged_name
+from preflight.modules.support.transfer.scratch import shared_scratch
+from preflight.modules.support.transfer.staging import folders_of, staged_name
 from preflight.project.settings import Duration, parse_duration
 
 _Checksum = Annotated[

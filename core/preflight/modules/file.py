@@ -13,10 +13,10 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.content import (
+from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.content import (
     LARGE_BYTES,
     Content,
     Digest,
@@ -25,7 +25,7 @@ from preflight.modules.content import (
     display_content,
     put_content,
 )
-from preflight.modules.inspection import (
+from preflight.modules.support.inspection import (
     PathState,
     expect_file,
     expect_visible,
@@ -33,7 +33,7 @@ from preflight.modules.inspection import (
     parse_path,
     path_script,
 )
-from preflight.modules.params import (
+from preflight.modules.support.params import (
     Access,
     Account,
     ControllerPath,
@@ -49,10 +49,10 @@ from preflight.modules.params import (
     refuse_windows_path,
     source_file,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.redaction import is_private_mode, redact_content
-from preflight.modules.transfer.digests import known_digest, remember_digest
-from preflight.modules.validator import check_validator, expect_valid
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.redaction import is_private_mode, redact_content
+from preflight.modules.support.transfer.digests import known_digest, remember_digest
+from preflight.modules.support.validator import check_validator, expect_valid
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
 
 EMPTY = content_of(b"")
@@ -235,7 +235,7 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
         with source_file("src", params.src, ctx) as source:
             return await content_at(source)
     if params.remote_src is not None:
-        from preflight.modules.target_files import remote_content  # rarely needed
+        from preflight.modules.support.target_files import remote_content  # rarely needed
 
         return await remote_content(params.remote_src, ctx)
     if params.content_template is not None:

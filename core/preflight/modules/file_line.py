@@ -13,11 +13,11 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.content import content_of, display_content, put_content
-from preflight.modules.inspection import (
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.content import content_of, display_content, put_content
+from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
     PathState,
     expect_file,
@@ -26,10 +26,17 @@ from preflight.modules.inspection import (
     read_path,
     too_large_error,
 )
-from preflight.modules.line_edit import DEFAULT_MARKER, LineEdit, check_regex
-from preflight.modules.params import Path_, Scalar, as_text, bind, invalid, refuse_windows_path
-from preflight.modules.redaction import redact_content
-from preflight.modules.validator import check_validator, expect_valid
+from preflight.modules.support.line_edit import DEFAULT_MARKER, LineEdit, check_regex
+from preflight.modules.support.params import (
+    Path_,
+    Scalar,
+    as_text,
+    bind,
+    invalid,
+    refuse_windows_path,
+)
+from preflight.modules.support.redaction import redact_content
+from preflight.modules.support.validator import check_validator, expect_valid
 
 _Pattern = Annotated[
     str, Meta(pattern=r"^[^\r\n\x00]*[^\s\x00][^\r\n\x00]*$", description="one non-empty line")

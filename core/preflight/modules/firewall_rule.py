@@ -12,13 +12,19 @@ from typing import NamedTuple
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.base import Applied, Diff, StateModule, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.firewalls import firewalld, ufw
-from preflight.modules.firewalls.entries import ALL_ADDRESSES, ANY, Connection, Entry, Firewall
-from preflight.modules.params import bind, invalid, refuse_windows_params
-from preflight.modules.script_output import NEED, NO_TOOL, expect
+from preflight.modules.support.base import Applied, Diff, StateModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.firewalls import firewalld, ufw
+from preflight.modules.support.firewalls.entries import (
+    ALL_ADDRESSES,
+    ANY,
+    Connection,
+    Entry,
+    Firewall,
+)
+from preflight.modules.support.params import bind, invalid, refuse_windows_params
+from preflight.modules.support.script_output import NEED, NO_TOOL, expect
 from preflight.modules.windows.firewall_rule import FirewallRuleParams, bind_firewall_rule
 
 _INSPECT = f"""{NEED}

@@ -11,11 +11,11 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import bind, invalid
-from preflight.modules.script_output import NEED, assign, expect, fields
+from preflight.modules.support.base import Applied, Diff, PosixModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import bind, invalid
+from preflight.modules.support.script_output import NEED, assign, expect, fields
 from preflight.modules.user import POSIX_NAME, AccountId, GroupName
 
 _INSPECT = """

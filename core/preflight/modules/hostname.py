@@ -10,11 +10,11 @@ from msgspec import Meta
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import bind
-from preflight.modules.script_output import NEED, assign, expect, fields
+from preflight.modules.support.base import Applied, Diff, PosixModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import bind
+from preflight.modules.support.script_output import NEED, assign, expect, fields
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 _HostName = Annotated[

@@ -12,9 +12,9 @@ import msgspec
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
-from preflight.modules.by_runtime import ByRuntime
-from preflight.modules.params import bind
 from preflight.modules.reboot import RebootModule, RebootParams
+from preflight.modules.support.by_runtime import ByRuntime
+from preflight.modules.support.params import bind
 from preflight.system.atomic import atomic_write
 from preflight.system.boot import boot_id
 

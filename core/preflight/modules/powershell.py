@@ -14,9 +14,10 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import (
+from preflight.modules.shell import CommandModule, validate_env
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import (
     ControllerPath,
     Path_,
     Scalar,
@@ -26,7 +27,7 @@ from preflight.modules.params import (
     quote_path,
     source_text,
 )
-from preflight.modules.script_output import (
+from preflight.modules.support.script_output import (
     MAX_MESSAGE_CHARS,
     NO_TOOL,
     assign,
@@ -35,7 +36,6 @@ from preflight.modules.script_output import (
     expect,
     only_line,
 )
-from preflight.modules.shell import CommandModule, validate_env
 
 _Script = Annotated[str, Meta(min_length=1, description="a non-empty script")]
 

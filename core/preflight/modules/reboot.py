@@ -18,10 +18,10 @@ from msgspec import Meta
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import bind
-from preflight.modules.script_output import NEED, assign, error_summary, expect, fields
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import bind
+from preflight.modules.support.script_output import NEED, assign, error_summary, expect, fields
 from preflight.project.settings import Duration, parse_duration
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"

@@ -14,11 +14,11 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import bind, invalid, refuse_windows_params
-from preflight.modules.script_output import NEED, assign, error_summary, expect, fields
+from preflight.modules.support.base import Applied, Diff, PosixModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import bind, invalid, refuse_windows_params
+from preflight.modules.support.script_output import NEED, assign, error_summary, expect, fields
 from preflight.modules.user import AccountName
 
 ServiceName = Annotated[

@@ -15,9 +15,9 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import ExecResult
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import (
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import (
     Path_,
     Scalar,
     as_text,
@@ -26,7 +26,7 @@ from preflight.modules.params import (
     is_windows_path,
     quote_path,
 )
-from preflight.modules.script_output import MAX_MESSAGE_CHARS, error_lines, only_line
+from preflight.modules.support.script_output import MAX_MESSAGE_CHARS, error_lines, only_line
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")

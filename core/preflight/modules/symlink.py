@@ -15,10 +15,10 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.inspection import (
+from preflight.modules.support.base import Applied, Diff, PosixModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.inspection import (
     PathState,
     expect_creatable,
     expect_visible,
@@ -26,9 +26,9 @@ from preflight.modules.inspection import (
     parse_path,
     path_script,
 )
-from preflight.modules.params import Account, Path_, bind, quote_path, refuse_windows_path
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import assign
+from preflight.modules.support.params import Account, Path_, bind, quote_path, refuse_windows_path
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import assign
 
 # Moving the link into the parent folder renames it over the old one. Naming the old link instead
 # would move it into the folder that the link points to.

@@ -14,10 +14,10 @@ import msgspec
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import (
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import (
     Account,
     ControllerPath,
     Mode,
@@ -28,13 +28,13 @@ from preflight.modules.params import (
     parse_mode,
     refuse_windows_path,
 )
-from preflight.modules.permissions import Permissions
-from preflight.modules.transfer.digests import known_digests, remember_digests
-from preflight.modules.transfer.names import match_names
-from preflight.modules.transfer.plan import SyncPlan
-from preflight.modules.transfer.posix import PosixFolders
-from preflight.modules.transfer.staging import Staging, expect_space, folders_of
-from preflight.modules.transfer.tree import (
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.transfer.digests import known_digests, remember_digests
+from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.plan import SyncPlan
+from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.staging import Staging, expect_space, folders_of
+from preflight.modules.support.transfer.tree import (
     STAGING_NAME,
     Excludes,
     Tree,

@@ -15,18 +15,18 @@ from preflight.events import Change, Diagnostic
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.content import content_at, put_content
-from preflight.modules.package_files import identify
-from preflight.modules.package_managers import (
+from preflight.modules.support.base import Applied, Diff, PosixModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.package_files import identify
+from preflight.modules.support.package_managers import (
     ERROR_PREFIXES,
     change_script,
     has_version,
     query_script,
     upgrades_script,
 )
-from preflight.modules.params import (
+from preflight.modules.support.params import (
     ControllerPath,
     Path_,
     Scalar,
@@ -35,7 +35,7 @@ from preflight.modules.params import (
     invalid,
     source_file,
 )
-from preflight.modules.script_output import expect, fields
+from preflight.modules.support.script_output import expect, fields
 from preflight.project.settings import Duration, parse_duration
 
 # apt reads a trailing hyphen as "remove"; leading punctuation would be an option or a group.

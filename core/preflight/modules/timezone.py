@@ -10,11 +10,11 @@ from msgspec import Meta
 
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.base import Applied, Diff, PosixModule, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import bind, invalid
-from preflight.modules.script_output import NEED, assign, expect, fields
+from preflight.modules.support.base import Applied, Diff, PosixModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import bind, invalid
+from preflight.modules.support.script_output import NEED, assign, expect, fields
 
 _IANA_NAME = re.compile(r"(?!localtime$)[A-Za-z][\w+-]*(/[\w+-]+)*", re.ASCII)
 _INSPECT = """

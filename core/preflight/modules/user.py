@@ -17,11 +17,18 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import Path_, Scalar, as_text, bind, invalid, refuse_windows_params
-from preflight.modules.script_output import NEED, assign, expect, fields
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import (
+    Path_,
+    Scalar,
+    as_text,
+    bind,
+    invalid,
+    refuse_windows_params,
+)
+from preflight.modules.support.script_output import NEED, assign, expect, fields
 
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")
 _NAME = r"^(?![0-9]+$)[\w.][\w .@-]*\$?$"  # Windows allows spaces and non-ASCII letters

@@ -10,10 +10,10 @@ import msgspec
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.builtin import Builtin
-from preflight.modules.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.params import Scalar, as_text, bind, invalid, quote_path
-from preflight.modules.script_output import assign, error_summary
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import Scalar, as_text, bind, invalid, quote_path
+from preflight.modules.support.script_output import CLOCK, assign, error_summary
 from preflight.project.parsing.text_file import UNEXPANDED
 from preflight.project.settings import Duration, parse_duration
 
@@ -65,19 +65,6 @@ command -v systemctl >/dev/null 2>&1 || exit 4
 met() { systemctl is-active --quiet -- "$unit"; }
 """
 _FILE = 'met() { [ -e "$path" ] || [ -L "$path" ]; }\n'
-CLOCK = r"""
-read_clock() { read -r clock _ </proc/uptime || clock=$(date +%s).00; } 2>/dev/null
-read_clock
-started=$clock
-elapsed() {
-  read_clock
-  echo $(( (${clock%.*} - ${started%.*}) * 100 + 1${clock#*.} - 1${started#*.} ))
-}
-"""
-"""Defines ``elapsed``, which prints the hundredths of a second since the script started.
-
-It prefers the uptime, because the wall clock jumps when a machine without a battery syncs its time.
-"""
 
 _LOOP = r"""
 until met; do

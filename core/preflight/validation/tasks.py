@@ -10,8 +10,8 @@ from pathlib import Path
 
 from preflight.errors import ModuleError, PreflightError, Problem
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.by_runtime import WINDOWS, ByRuntime
-from preflight.modules.params import bind, describe_violations
+from preflight.modules.support.by_runtime import WINDOWS, ByRuntime
+from preflight.modules.support.params import bind, describe_violations
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import CachedSchemas
 from preflight.plugins.discovery import Discovery

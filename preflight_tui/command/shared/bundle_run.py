@@ -17,7 +17,7 @@ from preflight.engine.past_runs import state_folder
 from preflight.engine.preparation import Prepared
 from preflight.errors import Reason
 from preflight.events import RunFinished, TaskFinished, decode
-from preflight.modules.base import REBOOT_NOTE
+from preflight.modules.support.base import REBOOT_NOTE
 from preflight.request import Request
 from preflight.system.atomic import atomic_open
 from preflight.system.terminal import stdin_is_terminal

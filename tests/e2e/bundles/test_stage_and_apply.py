@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from preflight.modules.base import REBOOT_NOTE
+from preflight.modules.support.base import REBOOT_NOTE
 from preflight.system.boot import boot_id
 from tests.support.command import preflight
 from tests.support.headless import PLUGINS, environment

@@ -10,7 +10,7 @@ import pytest
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.transfer import staging
+from preflight.modules.support.transfer import staging
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
 from tests.support.ssh_fixtures import ssh_over, ssh_target

@@ -7,7 +7,7 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.modules import BUILTINS
-from preflight.modules.content import LARGE_BYTES
+from preflight.modules.support.content import LARGE_BYTES
 from tests.support.folders import read_tree, write_tree
 from tests.support.tcp_proxy import proxy
 from tests.support.windows.modules import module_bench

@@ -10,7 +10,7 @@ from itertools import pairwise
 from preflight.engine.doctor.report import Report, Status
 from preflight.errors import PreflightError
 from preflight.interfaces.target import Target, WarningNotice
-from preflight.modules.by_runtime import WINDOWS
+from preflight.modules.support.by_runtime import WINDOWS
 from preflight.project.inventory.hosts import Host
 from preflight.targets import make_target
 from preflight.targets.connect_steps import observe_steps

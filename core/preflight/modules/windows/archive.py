@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.archive import ArchiveModule, ArchiveParams
-from preflight.modules.params import bind
-from preflight.modules.transfer.folders import batches
+from preflight.modules.support.params import bind
+from preflight.modules.support.transfer.folders import batches
 from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.scripted import script
 

@@ -8,10 +8,10 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.authorized_key import AuthorizedKeyModule, AuthorizedKeyParams, KeyFile
-from preflight.modules.base import Applied, Diff
-from preflight.modules.inspection import ANY, PathState
-from preflight.modules.params import invalid
-from preflight.modules.script_output import expect
+from preflight.modules.support.base import Applied, Diff
+from preflight.modules.support.inspection import ANY, PathState
+from preflight.modules.support.params import invalid
+from preflight.modules.support.script_output import expect
 from preflight.modules.windows.accounts import GROUP_SIDS, SYSTEM_SID
 from preflight.modules.windows.file import inspect_file
 from preflight.modules.windows.programs import run_program

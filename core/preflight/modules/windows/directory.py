@@ -7,9 +7,9 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
-from preflight.modules.base import Diff, changed
 from preflight.modules.directory import DirectoryParams, bind_directory
-from preflight.modules.params import invalid, is_windows_path
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.params import invalid, is_windows_path
 from preflight.modules.windows.access import diff_access, grants
 from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.scripted import ScriptedModule

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from preflight.interfaces.module import Args
 from preflight.modules.download import DownloadModule, DownloadParams
-from preflight.modules.params import bind
+from preflight.modules.support.params import bind
 from preflight.modules.windows.file import reject_permissions
 
 

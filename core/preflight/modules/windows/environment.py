@@ -9,9 +9,9 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import Scalar, as_text, bind, invalid
+from preflight.modules.support.base import Diff
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.registry import (
     DesiredKey,
     DesiredValue,

@@ -6,13 +6,13 @@ import msgspec
 
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import path_resource
-from preflight.modules.base import Applied, Diff
-from preflight.modules.content import put_content
 from preflight.modules.file import EMPTY, DesiredFile, FileModule
-from preflight.modules.inspection import MAX_SHOWN_BYTES, PathState
-from preflight.modules.params import Access, invalid, unsupported_on_windows
-from preflight.modules.transfer.digests import remember_digest
-from preflight.modules.validator import expect_valid
+from preflight.modules.support.base import Applied, Diff
+from preflight.modules.support.content import put_content
+from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
+from preflight.modules.support.params import Access, invalid, unsupported_on_windows
+from preflight.modules.support.transfer.digests import remember_digest
+from preflight.modules.support.validator import expect_valid
 from preflight.modules.windows.access import diff_access, grants
 from preflight.modules.windows.scripted import run_check, script
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.file_line import FileLineModule, FileLineParams
-from preflight.modules.inspection import ANY, PathState
+from preflight.modules.support.inspection import ANY, PathState
 from preflight.modules.windows.file import inspect_file
 
 

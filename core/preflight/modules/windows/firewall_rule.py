@@ -12,8 +12,8 @@ from msgspec import Meta
 
 from preflight.events import Change
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff, changed
-from preflight.modules.params import bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.scripted import ScriptedModule
 
 _Port = Annotated[int, Meta(ge=0, le=65535, description="a port from 0 to 65535")]

@@ -9,8 +9,8 @@ import msgspec
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
-from preflight.modules.transfer.folders import Commit, batches
-from preflight.modules.transfer.tree import STAGING_NAME, Entry, Kind, Tree
+from preflight.modules.support.transfer.folders import Commit, batches
+from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree
 from preflight.modules.windows.scripted import run_check, script
 
 _KINDS: dict[str, Kind] = {"f": "file", "d": "directory", "l": "link"}

@@ -6,9 +6,9 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff, changed
 from preflight.modules.group import GroupParams
-from preflight.modules.params import bind, unsupported_on_windows
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.params import bind, unsupported_on_windows
 from preflight.modules.windows.accounts import group_identity
 from preflight.modules.windows.scripted import ScriptedModule
 

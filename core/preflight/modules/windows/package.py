@@ -14,10 +14,10 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.base import changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.content import content_at, put_content
-from preflight.modules.params import Scalar, as_text, bind, invalid
+from preflight.modules.support.base import changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.installers import InstallerModule
 from preflight.modules.windows.programs import run_program
 from preflight.modules.windows.scripted import ON_WINDOWS, run_check, script

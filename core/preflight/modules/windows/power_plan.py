@@ -11,9 +11,9 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
 
 _GUID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")

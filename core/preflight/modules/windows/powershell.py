@@ -6,8 +6,8 @@ import subprocess
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.params import as_text
 from preflight.modules.powershell import PowershellModule, PowershellParams, env_of
+from preflight.modules.support.params import as_text
 from preflight.modules.windows.programs import path_exists, run_isolated
 
 

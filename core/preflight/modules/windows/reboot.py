@@ -10,8 +10,8 @@ import msgspec
 from preflight.errors import PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
-from preflight.modules.params import bind
 from preflight.modules.reboot import RebootParams, wait_for_boot
+from preflight.modules.support.params import bind
 from preflight.modules.windows.scripted import run_check, script
 
 _PROBE_S = 240.0  # a probe logs in and starts PowerShell, which can take minutes after a boot

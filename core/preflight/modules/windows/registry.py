@@ -13,9 +13,9 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import Resource
-from preflight.modules.base import Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import Scalar, bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import Scalar, bind, invalid
 from preflight.modules.windows.registry_data import KINDS, Kind, ValueData, parse_data, parse_number
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
 

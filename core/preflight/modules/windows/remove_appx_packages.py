@@ -10,9 +10,9 @@ import msgspec
 from msgspec import Meta
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.base import Applied, Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import bind
+from preflight.modules.support.base import Applied, Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import bind
 from preflight.modules.windows.programs import run_as_system
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule, script
 

@@ -10,9 +10,9 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.accounts import SERVICE_SIDS, USERS_SID, builtin_name
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
 from preflight.modules.windows.task_times import (

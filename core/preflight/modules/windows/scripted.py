@@ -14,8 +14,8 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import Script
-from preflight.modules.base import Applied, Diff, StateModule
-from preflight.modules.by_runtime import WINDOWS
+from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.modules.support.by_runtime import WINDOWS
 
 ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}))
 _INCLUDE = re.compile(r"^# include: ([\w-]+)$", re.MULTILINE)

@@ -9,9 +9,9 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args
-from preflight.modules.base import Diff, changed
-from preflight.modules.params import bind, invalid, unsupported_on_windows
 from preflight.modules.service import ServiceParams
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.params import bind, invalid, unsupported_on_windows
 from preflight.modules.windows.accounts import builtin_name
 from preflight.modules.windows.scripted import ScriptedModule
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.params import as_text
 from preflight.modules.shell import ShellModule, ShellParams
+from preflight.modules.support.params import as_text
 from preflight.modules.windows.programs import path_exists, run_program
 
 

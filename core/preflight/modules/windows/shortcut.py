@@ -11,9 +11,9 @@ from msgspec import Meta
 
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
-from preflight.modules.base import Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
 
 

@@ -7,8 +7,8 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
-from preflight.modules.base import Diff
-from preflight.modules.params import bind
+from preflight.modules.support.base import Diff
+from preflight.modules.support.params import bind
 from preflight.modules.symlink import SymlinkParams, diff_link
 from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.scripted import ScriptedModule

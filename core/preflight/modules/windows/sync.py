@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import Args
-from preflight.modules.params import invalid, is_windows_path
+from preflight.modules.support.params import invalid, is_windows_path
 from preflight.modules.sync import SyncModule, SyncParams, bind_sync
 from preflight.modules.windows.file import reject_permissions
 

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 import msgspec
 
 from preflight.interfaces.target import ExecResult
-from preflight.modules.inspection import PathState
-from preflight.modules.target_files import TargetFiles
-from preflight.modules.transfer.http import Request, Response
+from preflight.modules.support.inspection import PathState
+from preflight.modules.support.target_files import TargetFiles
+from preflight.modules.support.transfer.http import Request, Response
 from preflight.modules.windows.file import inspect_file
 from preflight.modules.windows.programs import run_program
 from preflight.modules.windows.scripted import script

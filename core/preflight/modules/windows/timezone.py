@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
-from preflight.modules.base import Diff, changed
-from preflight.modules.params import bind, invalid
+from preflight.modules.support.base import Diff, changed
+from preflight.modules.support.params import bind, invalid
 from preflight.modules.timezone import TimezoneParams
 from preflight.modules.windows.scripted import ScriptedModule
 

@@ -9,9 +9,9 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.base import Applied, Diff, changed
-from preflight.modules.builtin import Builtin
-from preflight.modules.params import bind
+from preflight.modules.support.base import Applied, Diff, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import bind
 from preflight.modules.windows.programs import run_as_system
 from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
 

@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.modules.transfer.http import Request, Response, fetch
-from preflight.modules.transfer.scratch import shared_scratch
+from preflight.modules.support.transfer.http import Request, Response, fetch
+from preflight.modules.support.transfer.scratch import shared_scratch
 from tests.support.content import CHECKSUM, FILM, serve, web
 
 __all__ = ["web"]

@@ -119,7 +119,7 @@ async def test_blocks_and_regular_expressions(bench, config, before, args, after
     ],
 )
 async def test_refused_edit_keeps_the_file(bench, config, monkeypatch, args, message):
-    monkeypatch.setattr("preflight.modules.line_edit.REGEX_TIMEOUT_S", 0.2)
+    monkeypatch.setattr("preflight.modules.support.line_edit.REGEX_TIMEOUT_S", 0.2)
     text = f";BEGIN\n{'a' * 80}!\n"
     config.write_text(text)
     with pytest.raises(ModuleError, match=message):

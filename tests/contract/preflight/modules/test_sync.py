@@ -8,11 +8,11 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.content import LARGE_BYTES
-from preflight.modules.transfer.digests import known_digests, remember_digests
-from preflight.modules.transfer.names import match_names
-from preflight.modules.transfer.staging import staged_name
-from preflight.modules.transfer.tree import Entry, Tree
+from preflight.modules.support.content import LARGE_BYTES
+from preflight.modules.support.transfer.digests import known_digests, remember_digests
+from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.staging import staged_name
+from preflight.modules.support.transfer.tree import Entry, Tree
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 

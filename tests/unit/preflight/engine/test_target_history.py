@@ -11,7 +11,7 @@ from preflight.events import (
     encode,
 )
 from preflight.events.history import RECORD_NAME, create_run_folder, list_runs
-from preflight.modules.base import REBOOT_NOTE
+from preflight.modules.support.base import REBOOT_NOTE
 from preflight.project.inventory.hosts import Host
 
 OK, CHANGED, FAILED = ({"status": name} for name in ("ok", "changed", "failed"))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.modules.elevation import needs_elevation
+from preflight.modules.support.elevation import needs_elevation
 
 
 @pytest.mark.parametrize(

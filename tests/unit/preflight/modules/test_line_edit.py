@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from preflight.modules.line_edit import LineEdit, matches
+from preflight.modules.support.line_edit import LineEdit, matches
 
 LIGHTDM = b"[LightDM]\n#greeter=x\n\n[Seat:*]\n#greeter=y\nautologin=bo\n[XDMCPServer]\ngreeter=z\n"
 

@@ -8,8 +8,8 @@ import re
 import shlex
 from collections.abc import Sequence
 
-from preflight.modules.firewalls.entries import ANY, Connection, Entry, has_port
-from preflight.modules.params import invalid
+from preflight.modules.support.firewalls.entries import ANY, Connection, Entry, has_port
+from preflight.modules.support.params import invalid
 
 INSPECT = """
 for listing in --list-all-policies --list-all-zones; do
@@ -31,7 +31,7 @@ _RICH_RULE = re.compile(
 
 
 class Firewalld:
-    """Implements :class:`preflight.modules.firewalls.entries.Firewall`."""
+    """Implements :class:`preflight.modules.support.firewalls.entries.Firewall`."""
 
     def __init__(self, name: str, output: str) -> None:
         _, *listings, default_zone = output.split("---\n")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.content import Content
+from preflight.modules.support.content import Content
 
 
 def check_validator(command: list[str] | None) -> None:
@@ -17,6 +17,6 @@ async def expect_valid(
 ) -> None:
     """Raise if there is a ``validate`` command, and it rejects the content for ``path``."""
     if command:
-        from preflight.modules.target_files import validate_content  # rarely needed
+        from preflight.modules.support.target_files import validate_content  # rarely needed
 
         await validate_content(command, path, content, ctx)

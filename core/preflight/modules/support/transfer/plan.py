@@ -11,11 +11,11 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.events.types import format_bytes
 from preflight.interfaces.transfers import Part
-from preflight.modules.base import changed
-from preflight.modules.permissions import Permissions
-from preflight.modules.transfer.folders import Access, Commit
-from preflight.modules.transfer.staging import staged_name
-from preflight.modules.transfer.tree import STAGING_NAME, Entry, Excludes, Tree, parent_of
+from preflight.modules.support.base import changed
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.transfer.folders import Access, Commit
+from preflight.modules.support.transfer.staging import staged_name
+from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Excludes, Tree, parent_of
 
 _MAX_CHANGES = 200
 

@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol, TypeVar
 import msgspec
 
 from preflight.interfaces.transfers import Part
-from preflight.modules.transfer.tree import Tree
+from preflight.modules.support.transfer.tree import Tree
 
 T = TypeVar("T")
 

@@ -19,10 +19,10 @@ from preflight.errors import ModuleError, PreflightError, Reason, TargetUnreacha
 from preflight.events.types import format_bytes
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import RESUME_BLOCK_BYTES, Meter, Part, StagingTarget
-from preflight.modules.by_runtime import is_windows
-from preflight.modules.transfer.folders import Folders
-from preflight.modules.transfer.posix import PosixFolders
-from preflight.modules.transfer.tree import STAGING_NAME, Tree
+from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.transfer.folders import Folders
+from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
 
 RECONNECT_S = 120.0
 """The time for which a transfer keeps reconnecting without making progress."""

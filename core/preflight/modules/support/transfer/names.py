@@ -7,7 +7,7 @@ import unicodedata
 from collections.abc import Iterable
 
 from preflight.errors import ModuleError
-from preflight.modules.transfer.tree import Tree
+from preflight.modules.support.transfer.tree import Tree
 
 _CONTROL = re.compile(r"[\x00-\x1f\ud800-\udfff]")
 _ILLEGAL_ON_WINDOWS = re.compile(r'[<>:"\\|?*]|[. ]$')

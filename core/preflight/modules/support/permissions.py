@@ -9,9 +9,9 @@ import msgspec
 from preflight.errors import TargetError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
-from preflight.modules.inspection import NO_NAME, PathState
-from preflight.modules.params import Account, as_text, parse_mode, quote_path
-from preflight.modules.script_output import assign, expect
+from preflight.modules.support.inspection import NO_NAME, PathState
+from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
+from preflight.modules.support.script_output import assign, expect
 
 _HINT = "set become, or log in as root"
 _CHECK_CHOWN = """\

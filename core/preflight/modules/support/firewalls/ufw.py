@@ -8,8 +8,14 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from preflight.errors import ModuleError
-from preflight.modules.firewalls.entries import ALL_ADDRESSES, ANY, Connection, Entry, has_address
-from preflight.modules.params import invalid
+from preflight.modules.support.firewalls.entries import (
+    ALL_ADDRESSES,
+    ANY,
+    Connection,
+    Entry,
+    has_address,
+)
+from preflight.modules.support.params import invalid
 
 # "ufw status" lists nothing while ufw is inactive. These lines are what ufw itself reads back.
 INSPECT = """
@@ -32,7 +38,7 @@ class _Line(NamedTuple):
 
 
 class Ufw:
-    """Implements :class:`preflight.modules.firewalls.entries.Firewall`."""
+    """Implements :class:`preflight.modules.support.firewalls.entries.Firewall`."""
 
     def __init__(self, name: str, output: str) -> None:
         settings = output.lower().splitlines()

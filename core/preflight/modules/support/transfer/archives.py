@@ -18,7 +18,7 @@ from typing import IO, NamedTuple, cast
 import msgspec
 
 from preflight.interfaces.digest_cache import load_digests, save_digests
-from preflight.modules.transfer.tree import Kind, parent_of
+from preflight.modules.support.transfer.tree import Kind, parent_of
 
 MAX_ENTRIES = 100_000
 _BLOCK_BYTES = 1024 * 1024

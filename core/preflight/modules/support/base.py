@@ -21,7 +21,7 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.script_output import expect
+from preflight.modules.support.script_output import expect
 
 P = TypeVar("P")
 S = TypeVar("S")

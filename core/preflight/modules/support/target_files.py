@@ -10,14 +10,14 @@ from contextlib import suppress
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.by_runtime import is_windows
-from preflight.modules.content import Content, put_content
-from preflight.modules.inspection import PathState, expect_file, parse_path, path_script
-from preflight.modules.script_output import error_lines, expect
-from preflight.modules.transfer.digests import known_digest, remember_digest
-from preflight.modules.transfer.http import Request, Response, send_with_curl
-from preflight.modules.transfer.staging import folders_of, split_path, staging_beside
-from preflight.modules.transfer.tree import Tree
+from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.content import Content, put_content
+from preflight.modules.support.inspection import PathState, expect_file, parse_path, path_script
+from preflight.modules.support.script_output import error_lines, expect
+from preflight.modules.support.transfer.digests import known_digest, remember_digest
+from preflight.modules.support.transfer.http import Request, Response, send_with_curl
+from preflight.modules.support.transfer.staging import folders_of, split_path, staging_beside
+from preflight.modules.support.transfer.tree import Tree
 from preflight.system.cancellation import run_shielded
 
 _CLEANUP_S = 15

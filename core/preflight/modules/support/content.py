@@ -15,7 +15,7 @@ import msgspec
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.sources import file_digest, hash_in_thread
-from preflight.modules.inspection import MAX_SHOWN_BYTES
+from preflight.modules.support.inspection import MAX_SHOWN_BYTES
 
 LARGE_BYTES = 4 * 1024 * 1024
 """The size from which uploads are resumable, and digests on the target are remembered."""
@@ -77,7 +77,9 @@ async def put_content(dest: str, content: Content, mode: int | None, ctx: TaskCo
     """Upload the content to ``dest``. A large file resumes where an earlier upload ended."""
     remote = bool(content.remote_path)
     if remote or (content.path is not None and content.size >= LARGE_BYTES):
-        from preflight.modules.transfer.staging import upload_file  # most runs have no large file
+        from preflight.modules.support.transfer.staging import (
+            upload_file,  # most runs have no large file
+        )
 
         path, sha256 = content.remote_path or str(content.path), content.sha256
         try:

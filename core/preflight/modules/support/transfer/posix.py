@@ -13,12 +13,12 @@ from preflight.interfaces.digest_cache import TIMESTAMP_RESOLUTION_S
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.posix import COMMIT, FLUSH, FOLLOW
 from preflight.interfaces.transfers import Part
-from preflight.modules.directory import GUARDED_PARENTS
-from preflight.modules.params import quote_path
-from preflight.modules.permissions import Permissions
-from preflight.modules.script_output import NEED, expect, fields
-from preflight.modules.transfer.folders import Access, Commit, batches
-from preflight.modules.transfer.tree import STAGING_NAME, Entry, Kind, Tree, parent_of
+from preflight.modules.support.inspection import GUARDED_PARENTS
+from preflight.modules.support.params import quote_path
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import NEED, expect, fields
+from preflight.modules.support.transfer.folders import Access, Commit, batches
+from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree, parent_of
 
 _MAX_LISTING_BYTES = 64 * 1024 * 1024
 _MAX_ARGUMENTS = 500

@@ -14,9 +14,9 @@ import msgspec
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.modules.params import quote_path
-from preflight.modules.script_output import NEED, NO_TOOL, error_summary
-from preflight.modules.transfer.scratch import run_abandonable
+from preflight.modules.support.params import quote_path
+from preflight.modules.support.script_output import NEED, NO_TOOL, error_summary
+from preflight.modules.support.transfer.scratch import run_abandonable
 
 _MAX_REDIRECTS = 10
 _REDIRECTS = (301, 302, 303, 307, 308)

@@ -49,5 +49,5 @@ class ByRuntime:
     def _implementation(self, runtime: str) -> Module:
         if runtime != WINDOWS:
             return self._posix
-        module: Module = importlib.import_module(f"{__package__}.windows.{self._name}").MODULE
+        module: Module = importlib.import_module(f"preflight.modules.windows.{self._name}").MODULE
         return module

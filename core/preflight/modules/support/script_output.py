@@ -26,6 +26,20 @@ need() {{
 """
 """A script prologue that sets the C locale and defines ``need``, which requires programs."""
 
+CLOCK = r"""
+read_clock() { read -r clock _ </proc/uptime || clock=$(date +%s).00; } 2>/dev/null
+read_clock
+started=$clock
+elapsed() {
+  read_clock
+  echo $(( (${clock%.*} - ${started%.*}) * 100 + 1${clock#*.} - 1${started#*.} ))
+}
+"""
+"""Defines ``elapsed``, which prints the hundredths of a second since the script started.
+
+It prefers the uptime, because the wall clock jumps when a machine without a battery syncs its time.
+"""
+
 
 def assign(**variables: str | int | None) -> str:
     """Return a line of shell assignments. ``None`` and ``False`` become empty strings."""

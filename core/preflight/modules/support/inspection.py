@@ -11,15 +11,18 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.posix import FOLLOW, STAT
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.params import quote_path
-from preflight.modules.redaction import is_private_mode
-from preflight.modules.script_output import assign, fields
+from preflight.modules.support.params import quote_path
+from preflight.modules.support.redaction import is_private_mode
+from preflight.modules.support.script_output import assign, fields
 
 MAX_SHOWN_BYTES = 64 * 1024
 """The size above which a file is not fetched for a diff."""
 
 ANY = "any"
 """Used instead of an expected hash to fetch a small file whatever it contains."""
+
+# The direct children of these are never removed: an empty variable easily produces such a path.
+GUARDED_PARENTS = ("/", "/usr", "/home", "/Users", "/System", "/Library", "/private", "/var")
 
 GUARDED = 3
 """The exit code of a script that refuses to remove a protected path."""

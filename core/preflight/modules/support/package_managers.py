@@ -5,8 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from preflight.modules.script_output import NEED, assign
-from preflight.modules.wait import CLOCK
+from preflight.modules.support.script_output import CLOCK, NEED, assign
 
 # Prints "package=STATUS|VERSION|NAME" for each argument in the database, with dpkg's status codes.
 _INSPECT = r"""
