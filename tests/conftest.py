@@ -31,7 +31,19 @@ for _name, _handler in (
         signal.signal(_number, _handler)
 
 
+def pytest_addoption(parser) -> None:
+    parser.addoption("--run-slow", action="store_true", help="add the slow tests and the labs")
+
+
+def pytest_collection_modifyitems(config, items) -> None:
+    if not config.getoption("--run-slow"):
+        slow = [item for item in items if item.get_closest_marker("slow")]
+        config.hook.pytest_deselected(items=slow)
+        items[:] = [item for item in items if not item.get_closest_marker("slow")]
+
+
 def pytest_configure(config) -> None:
+    config.addinivalue_line("markers", "slow: runs only with --run-slow")
     # A false alarm: Hypothesis cannot see references from objects that gc.freeze() has frozen.
     config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random` was passed")
     isolate()
