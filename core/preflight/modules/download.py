@@ -6,6 +6,7 @@ import math
 import re
 import secrets
 from collections.abc import Sequence
+from functools import partial
 from typing import Annotated, Literal
 
 import msgspec
@@ -34,7 +35,7 @@ from preflight.modules.support.params import (
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.target_files import (
-    files_of,
+    FILES,
     inspect_path,
     open_staging_beside,
     remove_staging,
@@ -161,7 +162,7 @@ async def _via_target(params: DownloadParams, path: str, ctx: TaskContext) -> No
     """Download beside ``path``. Only a checksum makes it safe to resume a partial file."""
     folders, sha256 = folders_of(ctx), params.sha256
     staging, name = await open_staging_beside(path, ctx), staged_name("download", sha256)
-    root, send = staging.root, files_of(ctx).send
+    root, send = staging.root, partial(FILES.of(ctx).send, ctx=ctx)
     if stale := [other for other in staging.entries if other != name]:
         await folders.discard(root, stale)
     size = staging.entries[name].size if sha256 and name in staging.entries else 0

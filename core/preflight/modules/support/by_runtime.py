@@ -1,14 +1,16 @@
-"""Dispatch a module to its POSIX or Windows implementation."""
+"""Choose between the POSIX and the Windows implementation of a module or an interface."""
 
 from __future__ import annotations
 
 import importlib
-from typing import Protocol, runtime_checkable
+from typing import Generic, Protocol, TypeVar, runtime_checkable
 
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 
 WINDOWS = "windows-powershell"
 EVERYWHERE = frozenset({"posix-shell", WINDOWS})
+
+T_co = TypeVar("T_co", covariant=True)
 
 
 def is_windows(ctx: TaskContext) -> bool:
@@ -25,29 +27,37 @@ class BindsParams(Protocol):
         ...
 
 
-class ByRuntime:
-    """Delegates to ``posix``, or to the lazily imported ``MODULE`` of ``windows/<name>.py``."""
+class ByRuntime(Generic[T_co]):
+    """Holds ``posix``, and the ``attribute`` of ``windows/<name>.py``, which is imported lazily.
 
-    def __init__(self, posix: Module, name: str) -> None:
+    A choice between two modules is itself a module.
+    """
+
+    def __init__(self, posix: T_co, name: str, attribute: str = "MODULE") -> None:
         self._posix = posix
         self._name = name
+        self._attribute = attribute
 
-    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+    def of(self, ctx: TaskContext) -> T_co:
+        """Return the implementation for the task's target."""
+        return self._choose(ctx.target.info.runtime_kind)
+
+    async def check(self: ByRuntime[Module], args: Args, ctx: TaskContext) -> CheckResult:
         """Check with the implementation for the target's platform."""
-        return await self._implementation(ctx.target.info.runtime_kind).check(args, ctx)
+        return await self.of(ctx).check(args, ctx)
 
-    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+    async def apply(self: ByRuntime[Module], args: Args, ctx: TaskContext) -> ApplyResult:
         """Apply with the implementation for the target's platform."""
-        return await self._implementation(ctx.target.info.runtime_kind).apply(args, ctx)
+        return await self.of(ctx).apply(args, ctx)
 
     def validate(self, args: Args, runtime: str) -> None:
         """Raise :class:`preflight.errors.ModuleError` if the params are invalid on ``runtime``."""
-        module = self._implementation(runtime)
+        module = self._choose(runtime)
         if isinstance(module, BindsParams):
             module.bind(args)
 
-    def _implementation(self, runtime: str) -> Module:
+    def _choose(self, runtime: str) -> T_co:
         if runtime != WINDOWS:
             return self._posix
-        module: Module = importlib.import_module(f"preflight.modules.windows.{self._name}").MODULE
-        return module
+        module = importlib.import_module(f"preflight.modules.windows.{self._name}")
+        return getattr(module, self._attribute)

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import importlib
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
+from typing import Protocol
 
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.content import Content, put_content
 from preflight.modules.support.inspection import PathState, expect_file, parse_path, path_script
 from preflight.modules.support.script_output import error_lines, expect
@@ -23,38 +23,44 @@ from preflight.system.cancellation import run_shielded
 _CLEANUP_S = 15
 
 
-class TargetFiles:
-    """The operations that depend on the platform, as implemented for POSIX."""
-
-    def __init__(self, ctx: TaskContext) -> None:
-        self._ctx = ctx
+class TargetFiles(Protocol):
+    """The operations on single files that depend on the platform."""
 
     async def inspect(
-        self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, /
+        self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, ctx: TaskContext, /
     ) -> PathState:
         """Inspect a path; the arguments are those of :func:`path_script`."""
-        script = path_script(path, self._ctx, sha256=sha256, guard=guard, known=known)
-        state = parse_path(path, await self._ctx.exec(script, short=True))
+        ...
+
+    async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
+        """Run a program, streaming its output to the task."""
+        ...
+
+    async def send(self, request: Request, ctx: TaskContext) -> Response:
+        """Send one HTTP request from the target."""
+        ...
+
+
+class _PosixFiles(TargetFiles):
+    async def inspect(
+        self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, ctx: TaskContext, /
+    ) -> PathState:
+        script = path_script(path, ctx, sha256=sha256, guard=guard, known=known)
+        state = parse_path(path, await ctx.exec(script, short=True))
         if sha256 and state.kind == "file" and not (state.sha256 or state.unreadable):
             message = f"cannot hash {path}: sha256sum not found on the target: install it"
             raise ModuleError(message, Reason.MISSING_PREREQUISITE)
-        remember_digest(path, state.signature, state.sha256, self._ctx)
+        remember_digest(path, state.signature, state.sha256, ctx)
         return state
 
-    async def run(self, argv: Sequence[str]) -> ExecResult:
-        """Run a program, streaming its output to the task."""
-        return await self._ctx.exec(f"PATH=$PATH:/usr/sbin:/sbin\n{shlex.join(argv)}", stream=True)
+    async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
+        return await ctx.exec(f"PATH=$PATH:/usr/sbin:/sbin\n{shlex.join(argv)}", stream=True)
 
-    async def send(self, request: Request) -> Response:
-        """Send one HTTP request from the target."""
-        return await send_with_curl(self._ctx, request)
+    async def send(self, request: Request, ctx: TaskContext) -> Response:
+        return await send_with_curl(ctx, request)
 
 
-def files_of(ctx: TaskContext) -> TargetFiles:
-    """Return the file operations for the task's target."""
-    if not is_windows(ctx):
-        return TargetFiles(ctx)
-    return importlib.import_module("preflight.modules.windows.target_files").WindowsFiles(ctx)
+FILES = ByRuntime[TargetFiles](_PosixFiles(), "target_files", "FILES")
 
 
 async def inspect_path(
@@ -62,7 +68,7 @@ async def inspect_path(
 ) -> PathState:
     """Inspect a path. If ``sha256`` is expected, also hash it or reuse its remembered digest."""
     known = known_digest(path, ctx) if sha256 else None
-    return await files_of(ctx).inspect(path, sha256, known, guard)
+    return await FILES.of(ctx).inspect(path, sha256, known, guard, ctx)
 
 
 async def remote_content(path: str, ctx: TaskContext) -> Content:
@@ -113,7 +119,7 @@ async def validate_content(
     argv = [argument.replace("%s", candidate) for argument in command]
     try:
         await put_content(candidate, content, None if is_windows(ctx) else 0o600, ctx)
-        result = await files_of(ctx).run(argv)
+        result = await FILES.of(ctx).run(argv, ctx)
     finally:
         await remove_staging(root, ctx)
     if result.exit_code:

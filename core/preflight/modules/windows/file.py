@@ -5,29 +5,15 @@ from __future__ import annotations
 import msgspec
 
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.resources import path_resource
 from preflight.modules.file import EMPTY, DesiredFile, FileModule
 from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.content import put_content
-from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
-from preflight.modules.support.params import Access, invalid, unsupported_on_windows
-from preflight.modules.support.transfer.digests import remember_digest
+from preflight.modules.support.inspection import PathState
+from preflight.modules.support.params import invalid, unsupported_on_windows
 from preflight.modules.support.validator import expect_valid
 from preflight.modules.windows.access import diff_access, grants
-from preflight.modules.windows.scripted import run_check, script
-
-
-class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of the inspection script."""
-
-    path: str
-    kind: str
-    sha256: str = ""
-    signature: str = ""
-    size: int = 0
-    content: bytes | None = None
-    private: bool = False
-    rights: dict[str, tuple[int, int]] = {}
+from preflight.modules.windows.scripted import script
+from preflight.modules.windows.target_files import inspect_file
 
 
 class WindowsFile(FileModule):
@@ -79,35 +65,6 @@ def reject_permissions(params: msgspec.Struct) -> None:
     for name in ("mode", "owner", "group"):
         if getattr(params, name, None) is not None:
             raise unsupported_on_windows(name)
-
-
-async def inspect_file(
-    path: str,
-    sha256: str,
-    ctx: TaskContext,
-    known: tuple[str, str] | None = None,
-    access: Access | None = None,
-) -> PathState:
-    """Inspect ``path``, and its content if ``sha256`` is expected and ``known`` is outdated."""
-    query = {
-        "path": path,
-        "sha256": sha256,
-        "max_bytes": MAX_SHOWN_BYTES,
-        "known": known,
-        "grants": grants(access or {}),
-    }
-    file = await run_check("file", query, _Inspection, ctx)
-    remember_digest(path, file.signature, file.sha256, ctx)
-    return PathState(
-        kind=file.kind,
-        real_path=file.path,
-        resources=(path_resource(file.path, windows=True),),
-        sha256=file.sha256,
-        size=file.size,
-        content=file.content,
-        private=file.private,
-        rights=file.rights,
-    )
 
 
 MODULE = WindowsFile()

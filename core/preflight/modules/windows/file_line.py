@@ -5,7 +5,7 @@ from __future__ import annotations
 from preflight.interfaces.module import TaskContext
 from preflight.modules.file_line import FileLineModule, FileLineParams
 from preflight.modules.support.inspection import ANY, PathState
-from preflight.modules.windows.file import inspect_file
+from preflight.modules.windows.target_files import inspect_file
 
 
 class WindowsFileLine(FileLineModule):

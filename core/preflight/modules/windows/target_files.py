@@ -6,30 +6,75 @@ from collections.abc import Sequence
 
 import msgspec
 
+from preflight.interfaces.module import TaskContext
+from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.inspection import PathState
-from preflight.modules.support.target_files import TargetFiles
+from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
+from preflight.modules.support.params import Access
+from preflight.modules.support.transfer.digests import remember_digest
 from preflight.modules.support.transfer.http import Request, Response
-from preflight.modules.windows.file import inspect_file
+from preflight.modules.windows.access import grants
 from preflight.modules.windows.programs import run_program
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.scripted import run_check, script
 
 
-class WindowsFiles(TargetFiles):
-    """Implements the operations with PowerShell."""
+class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of the inspection script."""
+
+    path: str
+    kind: str
+    sha256: str = ""
+    signature: str = ""
+    size: int = 0
+    content: bytes | None = None
+    private: bool = False
+    rights: dict[str, tuple[int, int]] = {}
+
+
+async def inspect_file(
+    path: str,
+    sha256: str,
+    ctx: TaskContext,
+    known: tuple[str, str] | None = None,
+    access: Access | None = None,
+) -> PathState:
+    """Inspect ``path``, and its content if ``sha256`` is expected and ``known`` is outdated."""
+    query = {
+        "path": path,
+        "sha256": sha256,
+        "max_bytes": MAX_SHOWN_BYTES,
+        "known": known,
+        "grants": grants(access or {}),
+    }
+    file = await run_check("file", query, _Inspection, ctx)
+    remember_digest(path, file.signature, file.sha256, ctx)
+    return PathState(
+        kind=file.kind,
+        real_path=file.path,
+        resources=(path_resource(file.path, windows=True),),
+        sha256=file.sha256,
+        size=file.size,
+        content=file.content,
+        private=file.private,
+        rights=file.rights,
+    )
+
+
+class _WindowsFiles:
+    """Implements :class:`TargetFiles` with PowerShell."""
 
     async def inspect(
-        self, path: str, sha256: str, known: tuple[str, str] | None, _guard: str, /
+        self, path: str, sha256: str, known: tuple[str, str] | None, _: str, ctx: TaskContext, /
     ) -> PathState:
-        """Inspect a path."""
-        return await inspect_file(path, sha256, self._ctx, known)
+        return await inspect_file(path, sha256, ctx, known)
 
-    async def run(self, argv: Sequence[str]) -> ExecResult:
-        """Run a program in its own process."""
-        return await run_program(argv[0], argv[1:], self._ctx)
+    async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
+        return await run_program(argv[0], argv[1:], ctx)
 
-    async def send(self, request: Request) -> Response:
-        """Send one HTTP request with .NET."""
+    async def send(self, request: Request, ctx: TaskContext) -> Response:
         params = request._asdict()
         params["headers"] = [f"{name}:{value}" for name, value in request.headers.items()]
-        return msgspec.convert(await self._ctx.call(script("http-get"), params), Response)
+        return msgspec.convert(await ctx.call(script("http-get"), params), Response)
+
+
+FILES = _WindowsFiles()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-import importlib
 import ntpath
 import posixpath
 import time
@@ -19,7 +18,7 @@ from preflight.errors import ModuleError, PreflightError, Reason, TargetUnreacha
 from preflight.events.types import format_bytes
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import RESUME_BLOCK_BYTES, Meter, Part, StagingTarget
-from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.transfer.folders import Folders
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
@@ -34,10 +33,7 @@ _CONNECTION_LOST = (Reason.TARGET_UNREACHABLE, Reason.UNKNOWN_OUTCOME)
 
 def folders_of(ctx: TaskContext) -> Folders:
     """Return the folder operations for the task's target."""
-    if not is_windows(ctx):
-        return PosixFolders(ctx)
-    # Loaded by name, as ByRuntime loads every other Windows implementation.
-    return importlib.import_module("preflight.modules.windows.folders").WindowsFolders(ctx)
+    return ByRuntime(PosixFolders, "folders", "WindowsFolders").of(ctx)(ctx)
 
 
 def staged_name(name: str, sha256: str) -> str:
