@@ -16,6 +16,7 @@ async def test_enables_and_disables_a_feature(bench, machine):
     await bench.converge("windows_feature", name="TelnetClient", ensure="absent")
     result = await bench.apply("windows_feature", name="TelnetClient")
     assert "a restart is required" in result.message
+    assert result.needs_restart
 
 
 async def test_retries_as_system(bench, machine):

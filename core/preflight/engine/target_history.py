@@ -13,6 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events import Counts, ItemFinished, RunStarted, TargetFinished, TaskFinished, decode
@@ -25,6 +26,7 @@ _MAX_RESULTS = 10
 _MAX_MESSAGE_CHARS = 200
 _NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
 _RESULT_EVENTS = (b'{"type":"task_finished"', b'{"type":"target_finished"')
+_ITEM_EVENT = b'{"type":"item_finished"'
 
 
 class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -120,7 +122,7 @@ def _add_run(
 ) -> None:
     """Merge a run into ``targets``. Merging it again, after its record grew, is harmless."""
     now = timestamp()
-    for end, tasks, restarts in _read_targets(run):
+    for end, tasks, restarts in _read_targets(run, started):
         # A run with a wrong clock would otherwise stay the newest for years.
         if end.status == "not_started" or end.ts > now:
             continue
@@ -134,30 +136,29 @@ def _add_run(
         if end.status != "unreachable":
             _update_drift(history, result, tasks, started)
         for task in tasks:
-            due = task.task in restarts or _is_restart_due(task, started.mode)
+            due = (
+                task.task in restarts or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart
+            )
             if due is not None and task.ts >= history.restart_at:
                 history.restart_at = task.ts
                 history.restart_cause = (task.name or task.task) if due else ""
 
 
-def _read_targets(run: PastRun) -> Iterator[tuple[TargetFinished, list[TaskFinished], set[str]]]:
-    """Yield each target's last event, its tasks, and the keys of those that need a restart."""
-    from preflight.modules.support.base import (
-        REBOOT_NOTE,  # slow, and not needed with a current cache
-    )
-
-    # Older run records use the second wording.
-    notes = (REBOOT_NOTE, "it takes a restart to be complete")
-    note, old_note = (text.encode() for text in notes)
+def _read_targets(
+    run: PastRun, started: RunStarted
+) -> Iterator[tuple[TargetFinished, list[TaskFinished], set[str]]]:
+    """Yield each target's last event, its tasks, and the keys of loops that need a restart."""
     tasks: dict[str, list[TaskFinished]] = {}
     restarts: dict[str, set[str]] = {}
     with run.record.open("rb") as lines:
         for line in lines:
-            relevant = line.startswith(_RESULT_EVENTS) or note in line or old_note in line
-            event = decode(line) if relevant else None
-            if isinstance(event, TaskFinished | ItemFinished) and any(
-                text in event.message for text in notes
-            ):
+            is_relevant = line.startswith(_RESULT_EVENTS) or (
+                line.startswith(_ITEM_EVENT) and b"restart" in line
+            )
+            event = decode(line) if is_relevant else None
+            if started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
+                event = replace(event, needs_restart=_restart_in_format_1(event, started.mode))
+            if isinstance(event, ItemFinished) and event.needs_restart:
                 restarts.setdefault(event.target, set()).add(event.task)
             if isinstance(event, TaskFinished):
                 tasks.setdefault(event.target, []).append(event)
@@ -202,12 +203,16 @@ def _update_drift(
     history.drift[result.playbook] = drift
 
 
-def _is_restart_due(task: TaskFinished, mode: str) -> bool | None:
-    """Return whether a ``reboot`` task shows that a restart is due, or None if it cannot tell."""
-    if task.reason == Reason.REBOOT_REQUIRED:
+def _restart_in_format_1(event: TaskFinished | ItemFinished, mode: str) -> bool | None:
+    """Derive ``needs_restart`` from the messages of the releases that did not record it."""
+    notes = ("a restart is required to complete the change", "it takes a restart to be complete")
+    if isinstance(event, TaskFinished) and event.module in ("shell", "powershell"):
+        return None  # the message is the command's output
+    if any(note in event.message for note in notes):
         return True
-    # Older run records say "can't tell".
-    inconclusive = ("cannot determine", "can't tell", "would reboot: always")
-    if task.module != "reboot" or task.message.startswith(inconclusive):
+    inconclusive = event.message.startswith(
+        ("cannot determine", "can't tell", "would reboot: always")
+    )
+    if isinstance(event, ItemFinished) or event.module != "reboot" or inconclusive:
         return None
-    return {"ok": False, "changed": mode == "check"}.get(task.status)
+    return {"ok": False, "changed": mode == "check"}.get(event.status)

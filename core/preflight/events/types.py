@@ -7,6 +7,8 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+RECORD_FORMAT = 2
+
 Stream: TypeAlias = Literal["out", "err", "plugin"]
 
 
@@ -111,6 +113,7 @@ class ItemFinished(Event, frozen=True, kw_only=True, tag="item_finished"):
     message: str = ""
     error: str = ""
     changes: list[Change] = []
+    needs_restart: bool | None = None
 
 
 class TaskProgress(Event, frozen=True, kw_only=True, tag="task_progress"):
@@ -158,7 +161,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
 
     ``difference`` is a digest of the changes that a dry run found, which an apply compares with its
     own. ``secrets`` names the secrets that the task received. In an apply, ``given`` holds a digest
-    of each param, keyed with the project's key.
+    of each param, keyed with the project's key. ``needs_restart`` says whether the machine must
+    restart, and is absent if the task cannot tell.
     """
 
     status: Status
@@ -174,6 +178,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     difference: str = ""
     secrets: list[str] = []
     given: dict[str, str] = {}
+    needs_restart: bool | None = None
 
 
 def status_word(status: str, *, dry_run: bool) -> str:
@@ -326,6 +331,7 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     """The first event of a run.
 
     ``by`` names the user and machine that started it. ``sources`` lists each task once.
+    ``format`` is the version of the record: ``needs_restart`` exists from version 2.
     """
 
     mode: Phase
@@ -339,6 +345,7 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     by: str = ""
     plugin_places: list[PluginPlace] = []
     sources: list[TaskSource] = []
+    format: int = 1
 
 
 class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):

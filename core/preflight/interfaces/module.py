@@ -43,6 +43,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     The runner locks ``resources`` during apply, and keeps loop items in order if theirs overlap.
     It passes ``state`` back as :attr:`TaskContext.checked_state` if that is ``reusable`` or was
     read under the lock. Events carry ``redacted`` instead of ``changes`` if it is set.
+    ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
     """
 
     needs_change: bool
@@ -52,6 +53,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     state: object = None
     reusable: bool = False
     redacted: list[Change] | None = None
+    needs_restart: bool | None = None
 
 
 class VerificationError(ModuleError):
@@ -67,6 +69,7 @@ class ApplyResult(msgspec.Struct, frozen=True, kw_only=True):
 
     message: str = ""
     changed: bool = True
+    needs_restart: bool | None = None  # see CheckResult
 
 
 @dataclass(kw_only=True, eq=False, repr=False)
@@ -296,6 +299,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     changes: list[Change] = []
     check: CheckResult | None = None  # not set for the items of a batch
     changed: bool = True  # see ApplyResult
+    needs_restart: bool | None = None  # see CheckResult
     provisional: bool = False  # an earlier item may invalidate this check
 
     @property
@@ -324,10 +328,16 @@ async def run_item(
                 message=check.message,
                 changes=check.changes,
                 check=check,
+                needs_restart=check.needs_restart,
             )
         else:
             applied = await module.apply(item.args, ctx)
-            result = ItemResult(index=item.index, message=applied.message, changed=applied.changed)
+            result = ItemResult(
+                index=item.index,
+                message=applied.message,
+                changed=applied.changed,
+                needs_restart=applied.needs_restart,
+            )
     except PreflightError as exc:
         result = ItemResult(index=item.index, failure=exc)
     except asyncio.CancelledError:

@@ -35,9 +35,11 @@ class ManualReboot:
         params = bind(args, RebootParams)
         requested_in = self._read().get(ctx.task)
         if requested_in == _DONE:
-            return CheckResult(needs_change=False, message="already restarted")
+            return CheckResult(needs_change=False, message="already restarted", needs_restart=False)
         if requested_in or params.condition == "always":
-            return CheckResult(needs_change=True, message="would wait for a manual restart")
+            return CheckResult(
+                needs_change=True, message="would wait for a manual restart", needs_restart=True
+            )
         return await ByRuntime(RebootModule(allow_local=True), "reboot").check(args, ctx)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
@@ -52,7 +54,7 @@ class ManualReboot:
         if not restarted:
             message = "restart this machine, then apply the bundle again"
             raise ModuleError(message, Reason.REBOOT_REQUIRED)
-        return ApplyResult(message="the machine was restarted")
+        return ApplyResult(message="the machine was restarted", needs_restart=False)
 
     def _read(self) -> dict[str, str]:
         try:

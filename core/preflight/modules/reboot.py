@@ -125,13 +125,15 @@ class RebootModule:
         status = await self._inspect(ctx)
         cause = status.get("needed", "")
         if params.condition == "if_needed" and not cause:
-            message = "not needed"
             if unknown := status.get("unknown"):
                 message = f"cannot determine whether a reboot is needed: {unknown}"
-            return CheckResult(needs_change=False, message=message)
+                return CheckResult(needs_change=False, message=message)
+            return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {cause or 'always asked for'}"
         change = Change(path="boot id", before=status["boot"], after="another one")
-        return CheckResult(needs_change=True, message=message, changes=[change])
+        return CheckResult(
+            needs_change=True, message=message, changes=[change], needs_restart=bool(cause) or None
+        )
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Reboot and wait for a new boot ID, or raise with ``Reason.TIMEOUT``.
@@ -157,7 +159,9 @@ class RebootModule:
             raise TargetError(error_summary(result))
 
         await wait_for_boot(read, before.__ne__, params, start=start, poll_s=self._poll_s)
-        return ApplyResult(message=f"rebooted in {time.monotonic() - start:.0f} s")
+        return ApplyResult(
+            message=f"rebooted in {time.monotonic() - start:.0f} s", needs_restart=False
+        )
 
     async def _inspect(self, ctx: TaskContext) -> dict[str, str]:
         result = await ctx.exec(NEED + self._variables + _INSPECT, short=True)

@@ -79,11 +79,17 @@ class LoopRun:
         self._reported_count = -1
         self.statuses: list[Status | PendingStatus] = ["waiting"] * len(self._items)
         self.first_failure: tuple[str, PreflightError] | None = None  # label and error
+        self._needs_restart: dict[int, bool | None] = {}
 
     @property
     def needs_apply(self) -> bool:
         """Whether any item is waiting to be applied."""
         return "due" in self.statuses
+
+    @property
+    def needs_restart(self) -> bool | None:
+        """Whether any item needs a restart, or ``None`` if none can tell."""
+        return max((due for due in self._needs_restart.values() if due is not None), default=None)
 
     @property
     def summary(self) -> str:
@@ -180,6 +186,7 @@ class LoopRun:
 
     def _reporter(self, phase: Phase) -> OnItemResult:
         def report(result: ItemResult) -> None:
+            self._needs_restart[result.index] = result.needs_restart
             if isinstance(result.failure, ReviewError):
                 self.refusal = result.failure
                 self._finish_item(result.index, "skipped", reason=result.failure.reason)
@@ -263,6 +270,7 @@ class LoopRun:
                 message=message,
                 error=error,
                 changes=list(changes),
+                needs_restart=self._needs_restart.get(index),
             )
         )
 

@@ -52,7 +52,7 @@ class RetryingModule:
                 ctx.after_failure = True
                 check = await self._module.check(args, ctx)
                 if not check.needs_change:
-                    return ApplyResult(message=check.message)
+                    return ApplyResult(message=check.message, needs_restart=check.needs_restart)
             attempted = True
             return await self._module.apply(args, ctx)
 

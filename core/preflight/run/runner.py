@@ -30,6 +30,7 @@ from preflight.events import (
     TargetCounts,
     TaskSource,
 )
+from preflight.events.types import RECORD_FORMAT
 from preflight.plan.planner import TargetPlan
 from preflight.run.barriers import Barriers
 from preflight.run.context import RunContext
@@ -190,6 +191,7 @@ class Runner:
             by=options.started_by,
             plugin_places=options.plugin_folders,
             sources=options.sources,
+            format=RECORD_FORMAT,
         )
         context.emit(event)
         for warning in options.warnings:

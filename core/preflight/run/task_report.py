@@ -43,6 +43,7 @@ class TaskReport:
         self.changes: list[Change] = []
         self.difference = ""
         self.has_changed = False
+        self.needs_restart: bool | None = None
 
     @property
     def name(self) -> str:
@@ -108,6 +109,7 @@ class TaskReport:
                 difference=self.difference if self._context.dry_run else "",
                 secrets=list(self._secrets),
                 given=self.param_digests,
+                needs_restart=self.needs_restart,
             )
         )
         return status

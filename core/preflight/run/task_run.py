@@ -222,6 +222,7 @@ class TaskRun:
             self._index, PreparedCheck(module=module, args=args, ctx=ctx, secrets=self._secrets)
         )
         self.report.changes = ctx.visible_changes(check)
+        self.report.needs_restart = check.needs_restart
         if not check.needs_change:
             return self.report.finished("ok", message=check.message)
         self._review.record_check(0, check)
@@ -233,6 +234,7 @@ class TaskRun:
         async with lock_resources(ctx.machine, check.resources, ctx.warn) as contended:
             ctx.checked_state = check.state if check.reusable and not contended else None
             applied = await module.apply(args, ctx)
+        self.report.needs_restart = applied.needs_restart
         await self._review.confirm()
         status = "changed" if applied.changed else "ok"
         return self.report.finished(status, message=applied.message or check.message)
@@ -284,6 +286,7 @@ class TaskRun:
     def _finish_loop(self, items: LoopRun) -> Status:
         """Report the aggregate result of the loop."""
         status = items.status()
+        self.report.needs_restart = items.needs_restart
         if items.refusal is not None and status != "failed":
             return self._skip_unapproved(items.refusal)
         if status == "skipped":

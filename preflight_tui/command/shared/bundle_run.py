@@ -16,8 +16,7 @@ from preflight.engine.bundle_preparation import prepare_bundle
 from preflight.engine.past_runs import state_folder
 from preflight.engine.preparation import Prepared
 from preflight.errors import Reason
-from preflight.events import RunFinished, TaskFinished, decode
-from preflight.modules.support.base import REBOOT_NOTE
+from preflight.events import ItemFinished, RunFinished, TaskFinished, decode
 from preflight.request import Request
 from preflight.system.atomic import atomic_open
 from preflight.system.terminal import stdin_is_terminal
@@ -95,7 +94,8 @@ def _report_restart(prepared: Prepared, record: Path) -> None:
     stopped = needs_restart = succeeded = False
     with record.open("rb") as lines:
         for event in map(decode, lines):
-            needs_restart |= REBOOT_NOTE in str(getattr(event, "message", ""))
+            if isinstance(event, TaskFinished | ItemFinished):
+                needs_restart |= bool(event.needs_restart)
             stopped |= isinstance(event, TaskFinished) and event.reason == Reason.REBOOT_REQUIRED
             succeeded |= isinstance(event, RunFinished) and event.exit_code == 0
     if stopped or needs_restart:

@@ -569,7 +569,7 @@ def test_conditional_reboot_asks_the_system_and_never_restarts_it(site, tmp_path
     assert "reboot" not in (tmp_path / "calls").read_text()
 
 
-def test_change_that_waits_for_a_restart_ends_with_the_notice(site):
+def test_message_that_mentions_a_restart_causes_no_notice(site):
     plugin = site.project / "plugins/preflight-plugin-installer"
     plugin.parent.mkdir()
     plugin.write_text(f"""#!{sys.executable}
@@ -582,7 +582,7 @@ serve(Installer)
 """)
     plugin.chmod(0o755)
     _, result = stage_and_apply(site, [{"module": "installer"}])
-    assert (result.returncode, "RESTART REQUIRED" in result.stderr) == (0, True), result
+    assert (result.returncode, "RESTART REQUIRED" in result.stderr) == (0, False), result
 
 
 def test_maps_keep_their_order(site):

@@ -35,13 +35,15 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
 
     ``steps`` is free-form data for :meth:`StateModule.change`. ``message`` replaces the check's
     default message. Set ``reusable`` if the change stays correct even when the target has changed
-    since the check: apply then saves the round trip of a second inspection.
+    since the check: apply then saves the round trip of a second inspection. ``needs_reboot`` means
+    that an earlier change still waits for a restart.
     """
 
     changes: list[Change] = []
     steps: Mapping[str, object] = {}
     message: str = ""
     reusable: bool = False
+    needs_reboot: bool = False
 
 
 class Applied(msgspec.Struct, Generic[S], frozen=True, kw_only=True):
@@ -116,6 +118,7 @@ class StateModule(ABC, Generic[P, S]):
             resources=resources,
             state=state,
             reusable=diff.reusable,
+            needs_restart=diff.needs_reboot or None,
         )
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
@@ -131,7 +134,7 @@ class StateModule(ABC, Generic[P, S]):
         applied = await self.change(params, state, diff, ctx)
         message = applied.message or f"changed {title}"
         if applied.needs_reboot:
-            return ApplyResult(message=f"{message}; {REBOOT_NOTE}")
+            return ApplyResult(message=f"{message}; {REBOOT_NOTE}", needs_restart=True)
         try:
             state = await self.inspect(params, ctx) if applied.state is None else applied.state
             unmet = self.redact(params, state, self.unmet(params, state), ctx)

@@ -33,7 +33,7 @@ def _diff(params: HostnameParams, names: ComputerNames) -> Diff:
     if names.saved.upper() != name.upper():
         return Diff(changes=changed("host name", names.saved, name), steps={"name": name})
     if names.running.upper() != name.upper():
-        return Diff(message=f"the host name is set to {name}; {REBOOT_NOTE}")
+        return Diff(message=f"the host name is set to {name}; {REBOOT_NOTE}", needs_reboot=True)
     return Diff()
 
 

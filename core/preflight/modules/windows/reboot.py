@@ -37,10 +37,15 @@ class WindowsReboot:
         params = bind(args, RebootParams)
         state = await run_check("reboot", {}, _BootState, ctx)
         if params.condition == "if_needed" and not state.reason:
-            return CheckResult(needs_change=False, message="not needed")
+            return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {state.reason or 'always asked for'}"
         change = Change(path="started", before=state.boot, after="anew")
-        return CheckResult(needs_change=True, message=message, changes=[change])
+        return CheckResult(
+            needs_change=True,
+            message=message,
+            changes=[change],
+            needs_restart=bool(state.reason) or None,
+        )
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Restart and wait, or raise with ``Reason.TIMEOUT``.
@@ -71,7 +76,9 @@ class WindowsReboot:
         await wait_for_boot(
             read, is_new, params, start=start, poll_s=self._poll_s, probe_s=_PROBE_S
         )
-        return ApplyResult(message=f"rebooted in {time.monotonic() - start:.0f} s")
+        return ApplyResult(
+            message=f"rebooted in {time.monotonic() - start:.0f} s", needs_restart=False
+        )
 
 
 MODULE = WindowsReboot()

@@ -11,7 +11,6 @@ from preflight.events import (
     encode,
 )
 from preflight.events.history import RECORD_NAME, create_run_folder, list_runs
-from preflight.modules.support.base import REBOOT_NOTE
 from preflight.project.inventory.hosts import Host
 
 OK, CHANGED, FAILED = ({"status": name} for name in ("ok", "changed", "failed"))
@@ -24,7 +23,7 @@ def status(project):
     return fleet_status(project, [Host(name="a")], list_runs(project))[0]
 
 
-def record(project, mode, *tasks, end="ok", year=2020, extra=()):
+def record(project, mode, *tasks, end="ok", year=2020, extra=(), format=2):
     """Record a run, in which a task of None has no result, and return the new status."""
     (project / "site.yml").touch()
     number = len(list_runs(project))
@@ -32,7 +31,7 @@ def record(project, mode, *tasks, end="ok", year=2020, extra=()):
     sources = [TaskSource(key=str(key), file="site.yml", line=1) for key in range(len(tasks))]
     run = {"playbook": "", "path": "site.yml", "targets": ["a"], "version": ""}
     events = [
-        RunStarted(mode=mode, sources=sources, **run, **common),
+        RunStarted(mode=mode, sources=sources, format=format, **run, **common),
         *extra,
         *(TaskFinished(task=str(key), **task, **common) for key, task in enumerate(tasks) if task),
         *([TargetFinished(status=end, counts=Counts(), **common)] if end else []),
@@ -93,13 +92,25 @@ def test_a_run_from_the_future_does_not_hide_later_ones(tmp_path):
     assert record(tmp_path, "check", CHANGED).pending == 1
 
 
-def test_a_restart_is_due_until_a_reboot_task_clears_it(tmp_path):
-    def is_due(mode, task, message=""):
-        reboot = {**task, "module": "reboot", "message": message}
-        return bool(record(tmp_path, mode, reboot).history.restart_cause)
+def test_a_restart_is_due_until_a_task_finds_otherwise(tmp_path):
+    def cause(**fields):
+        return record(tmp_path, "apply", {**CHANGED, "name": "A", **fields}).history.restart_cause
 
-    item = ItemFinished(target="a", task="0", index=0, status="changed", message=REBOOT_NOTE)
-    installed = record(tmp_path, "apply", {**CHANGED, "name": "Install"}, extra=[item])
+    assert not cause(message="a restart is required to complete the change")
+    assert cause(needs_restart=True) == "A"
+    assert cause(module="reboot", name="B") == "A"
+    assert not cause(needs_restart=False)
+
+
+def test_restarts_in_format_1_are_found_by_their_messages(tmp_path):
+    def is_due(mode, task, message=""):
+        reboot = {"module": "reboot", "message": message, **task}
+        return bool(record(tmp_path, mode, reboot, format=1).history.restart_cause)
+
+    note = "a restart is required to complete the change"
+    assert not is_due("apply", {**CHANGED, "module": "shell"}, note)
+    item = ItemFinished(target="a", task="0", index=0, status="changed", message=note)
+    installed = record(tmp_path, "apply", {**CHANGED, "name": "Install"}, extra=[item], format=1)
     assert installed.history.restart_cause == "Install"
     assert is_due("apply", FAILED)
     assert is_due("check", OK, "cannot determine whether a reboot is needed: no tool")
@@ -113,5 +124,5 @@ def test_a_restart_is_due_until_a_reboot_task_clears_it(tmp_path):
 def test_restart_note_in_an_older_record_is_recognized(tmp_path):
     message = "it takes a restart to be complete"
     item = ItemFinished(target="a", task="0", index=0, status="changed", message=message)
-    installed = record(tmp_path, "apply", {**CHANGED, "name": "Install"}, extra=[item])
+    installed = record(tmp_path, "apply", {**CHANGED, "name": "Install"}, extra=[item], format=1)
     assert installed.history.restart_cause == "Install"
