@@ -17,7 +17,7 @@ from tests.support.pages import ROOT
 BEST_SECTIONS = {
     "autostart": "Actions for Linux › preflight/linux-browser",
     "cancel": "Commands › Cancel",
-    "csv": "Playbooks › Inventory › From a spreadsheet",
+    "csv": "Inventory › From a spreadsheet",
     "encoding": "Playbooks › YAML and encoding",
     "exit codes": "Commands › Exit codes",
     "host key": "SSH › Host keys: known_hosts",
