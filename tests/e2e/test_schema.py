@@ -61,7 +61,7 @@ def test_invalid_task_is_rejected(schemas: dict[str, Any], task: str) -> None:
 def test_keys_are_explained(schemas: dict[str, Any]) -> None:
     tasks = schemas["playbook"].schema["properties"]["tasks"]["items"]["properties"]
     assert "ids or names of tasks" in tasks["on_change"]["description"]
-    assert "the unit" in tasks["service"]["properties"]["name"]["description"]
+    assert "the unit" in tasks["service"]["properties"]["name"]["description"].lower()
     assert tasks["service"]["description"] == "Starts, stops and enables a systemd unit."
     assert [name for name in BUILTINS if not tasks[name]["description"].endswith(".")] == []
     become = next(entry for entry in tasks["become"]["anyOf"] if "properties" in entry)

@@ -61,5 +61,6 @@ def _product_files() -> Iterator[tuple[str, Path]]:
             for plugin in root.parent.glob(f"{_PLUGIN_PREFIX}*"):  # used by the demo
                 yield plugin.name, plugin
             if package == _CLI_PACKAGE and not (root / "manual").is_dir():  # a checkout
-                for page in (root.parent / "docs").glob("*.md"):
-                    yield f"{package}/manual/{page.name}", page
+                docs = root.parent / "docs"
+                for page in docs.rglob("*.md"):
+                    yield f"{package}/manual/{page.relative_to(docs).as_posix()}", page

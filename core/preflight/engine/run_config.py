@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from preflight.control import RunControl
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
-from preflight.interfaces.module import Module, Requirements
+from preflight.interfaces.module import Args, Module, Requirements
 from preflight.interfaces.sources import DIGESTS
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
@@ -143,6 +143,11 @@ def module_inputs(
     )
 
 
+def _needs_elevation(module: str, args: Args) -> bool:
+    rule = BUILTINS[module].elevation
+    return needs_elevation(module, args) if rule is None else rule.applies(args)
+
+
 class ModuleSet:
     """The modules available on one target: the built-ins and a pool of plugins."""
 
@@ -186,6 +191,6 @@ class ModuleSet:
         """Return a module's requirements. Plugins decide for themselves where they can run."""
         if self.is_plugin(name):
             return Requirements(runtimes=EVERYWHERE)
-        requires = replace(BUILTINS[name].requires, needs_elevation=needs_elevation)
+        requires = replace(BUILTINS[name].requires, needs_elevation=_needs_elevation)
         is_manual_reboot = name == "reboot" and self._reboot_journal is not None
         return replace(requires, remote=False) if is_manual_reboot else requires

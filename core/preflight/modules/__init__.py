@@ -9,6 +9,7 @@ from __future__ import annotations
 import importlib
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cache
+from types import ModuleType
 from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:  # listing the names must not import these
@@ -83,10 +84,19 @@ class _LazyMapping(Mapping[str, T]):
         return name in self._names
 
 
+def _import_file(name: str) -> ModuleType:
+    file = name if name in _FILES else f"windows.{name}"
+    return importlib.import_module(f"{__name__}.{file}")
+
+
 @cache
 def _import_builtin(name: str) -> Builtin:
-    file = name if name in _FILES else f"windows.{name}"
-    return importlib.import_module(f"{__name__}.{file}").BUILTIN
+    return _import_file(name).BUILTIN
+
+
+def reference_text(name: str) -> str:
+    """Return a built-in's description in Markdown, which is the docstring of its file."""
+    return _import_file(name).__doc__ or ""
 
 
 BUILTINS = _LazyMapping((file.removeprefix("windows.") for file in _FILES), _import_builtin)

@@ -1,4 +1,12 @@
-"""The ``timezone`` module: set the system's time zone."""
+"""Sets the system's time zone.
+
+Running programs may keep the old one until they restart.
+
+```yaml
+- name: Local time
+  timezone: {name: Europe/Berlin}
+```
+"""
 
 from __future__ import annotations
 
@@ -40,9 +48,9 @@ fi
 
 
 class TimezoneParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The time zone: ``Europe/Berlin``, or on Windows ``W. Europe Standard Time``."""
-
     name: Annotated[str, Meta(min_length=1, description="the name of a time zone")]
+    """A zone in `/usr/share/zoneinfo`, such as `Europe/Berlin`. On Windows, an ID from `tzutil /l`,
+    such as `W. Europe Standard Time`."""
 
 
 class Zone(msgspec.Struct, frozen=True, kw_only=True):
@@ -56,27 +64,22 @@ class TimezoneModule(PosixModule[TimezoneParams, Zone]):
     """Sets the time zone, through systemd if that is running."""
 
     def bind(self, args: Args) -> TimezoneParams:
-        """Validate the params."""
         params = bind(args, TimezoneParams)
         if not _IANA_NAME.fullmatch(params.name):
             raise invalid(f"name {params.name!r} must be a time zone such as Europe/Berlin")
         return params
 
     def title(self, _params: TimezoneParams) -> str:
-        """Return the subject of messages."""
         return "the time zone"
 
     def inspect_script(self, params: TimezoneParams, _ctx: TaskContext) -> str:
-        """Return the script that prints the current zone, or fails if the new one is unknown."""
         return NEED + assign(name=params.name) + _INSPECT
 
     def parse(self, params: TimezoneParams, result: ExecResult) -> Zone:
-        """Parse the script's output."""
         expect(result, f"cannot use the time zone {params.name}")
         return msgspec.convert(fields(result.text), Zone)
 
     def diff(self, params: TimezoneParams, zone: Zone) -> Diff:
-        """Compare both files with the requested zone."""
         changes = changed("time zone", zone.name, params.name)
         if zone.debian_name is not None:
             changes += changed("/etc/timezone", zone.debian_name, params.name)
@@ -85,7 +88,6 @@ class TimezoneModule(PosixModule[TimezoneParams, Zone]):
     async def change(
         self, params: TimezoneParams, _zone: Zone, _diff: Diff, ctx: TaskContext
     ) -> Applied[Zone]:
-        """Set the zone."""
         script = NEED + assign(name=params.name) + _CHANGE
         state = await self.run_change(script, params, ctx, error="cannot set the time zone")
         return Applied(state=state, message=f"set the time zone to {params.name}")
@@ -95,4 +97,6 @@ BUILTIN = Builtin(
     TimezoneParams,
     ByRuntime(TimezoneModule(), "timezone"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
+    category="system",
+    ansible={"timezone": "{name: Europe/Berlin}"},
 )

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 import yaml
 
 from preflight.errors import Problem
+from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import PROCESSORS, Host
 from preflight.project.nested import KeyPath, as_list, texts_in
 from preflight.project.parsing.source import PLAIN, Source
@@ -58,7 +59,10 @@ def lint_playbook(
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.problem, _lost_backslashes([task.params, *inputs]))
-        yield from map(task.problem, _param_warnings(task.module, task.params))
+        if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
+            yield from map(task.problem, lint(task))
+        else:
+            yield from map(task.problem, _param_warnings(task.module, task.params))
 
 
 def _argument_texts(step: TaskSpec | Action) -> Iterator[str]:

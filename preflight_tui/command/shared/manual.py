@@ -10,7 +10,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import NamedTuple
 
-_IMAGE = re.compile(r"^!\[.*\]\(.*\)\n\n", re.MULTILINE)
+_HIDDEN = re.compile(r"^!\[.*\]\(.*\)\n\n|^<!--.*-->\n\n?", re.MULTILINE)  # images and comments
 _LINK = re.compile(r"\[([^\]]+)\]\([^)]+\)")
 _PARTS = re.compile(
     r"^$"
@@ -125,7 +125,7 @@ def _folder() -> Traversable:
 
 def _sections_of(page: str) -> Iterator[Section]:
     source = (_folder() / f"{page}.md").read_text(encoding="utf-8")
-    text = _LINK.sub(r"\1", _IMAGE.sub("", source))
+    text = _LINK.sub(r"\1", _HIDDEN.sub("", source))
     titles: tuple[str, ...] = ()
     lines: list[str] = []
     is_code = False
@@ -144,7 +144,17 @@ def _sections_of(page: str) -> Iterator[Section]:
 
 @cache
 def _sections() -> list[Section]:
-    return [section for page, _ in pages() for section in _sections_of(page)]
+    sections: list[Section] = []
+    for page, _ in pages():
+        own = list(_sections_of(page))
+        sections += own
+        if (folder := _folder() / page).is_dir():  # its pages count as sections of this one
+            for name in sorted(file.name.removesuffix(".md") for file in folder.iterdir()):
+                sections += [
+                    section._replace(titles=(own[0].titles[0], *section.titles))
+                    for section in _sections_of(f"{page}/{name}")
+                ]
+    return sections
 
 
 def _sections_named(name: str) -> list[Section]:

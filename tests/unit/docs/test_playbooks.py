@@ -5,12 +5,10 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from preflight.engine.preparation import try_prepare
 from preflight.modules import BUILTINS
-from preflight.modules.windows.scripted import ON_WINDOWS
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import RawProject
 from preflight.project.playbook.raw import RawPlaybook, RawTask
@@ -21,11 +19,10 @@ from tests.support.command import preflight
 DOCS = Path(__file__).parents[3] / "docs"
 PAGE = (DOCS / "playbooks.md").read_text(encoding="utf-8")
 MODULES_PAGE = (DOCS / "modules.md").read_text(encoding="utf-8")
-WINDOWS_PAGE = (DOCS / "windows-modules.md").read_text(encoding="utf-8")
 
 
 def section(title: str) -> str:
-    pages = PAGE + MODULES_PAGE + WINDOWS_PAGE
+    pages = PAGE + MODULES_PAGE
     match = re.search(rf"^#+ {re.escape(title)}\n(.*?)(?=^#|\Z)", pages, re.MULTILINE | re.DOTALL)
     assert match is not None, f"there is no section {title}"
     return match[1]
@@ -34,31 +31,6 @@ def section(title: str) -> str:
 def rows(title: str) -> set[str]:
     cells = re.findall(r"^\| (`[^|]*) \|", section(title), re.MULTILINE)
     return {name for cell in cells for name in re.findall(r"`([^`]+)`", cell)}
-
-
-@pytest.mark.parametrize("name", BUILTINS)
-def test_documented_params_match_the_module(name: str) -> None:
-    kind = BUILTINS[name].params
-    schema = msgspec.json.schema(kind, schema_hook=lambda _: {"$comment": "anything"})
-    parts = {name for part in schema["$defs"].values() for name in part.get("properties", ())}
-    params = {field.name for field in msgspec.structs.fields(kind)}
-    assert params <= rows(name) <= params | parts
-
-
-@pytest.mark.parametrize("name", BUILTINS)
-def test_required_params_come_first(name: str) -> None:
-    needed = [
-        entry.name for entry in msgspec.structs.fields(BUILTINS[name].params) if entry.required
-    ]
-    cells = re.findall(r"^\| `(\w+)`", section(name), re.MULTILINE)
-    assert set(cells[: len(needed)]) == set(needed)
-
-
-def test_sections_match_the_builtin_modules() -> None:
-    everywhere = set(re.findall(r"^## (\w+)$", MODULES_PAGE, re.MULTILINE))
-    on_windows = set(re.findall(r"^## (\w+)$", WINDOWS_PAGE, re.MULTILINE))
-    assert on_windows == {name for name, entry in BUILTINS.items() if entry.requires == ON_WINDOWS}
-    assert everywhere == set(BUILTINS) - on_windows
 
 
 def test_modules_that_need_root_are_listed() -> None:

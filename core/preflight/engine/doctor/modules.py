@@ -8,11 +8,12 @@ from pathlib import Path
 from preflight.control import RunControl
 from preflight.engine.doctor.operations import Operations
 from preflight.engine.doctor.report import Report
-from preflight.engine.doctor.trials import Task, Trial, trials_for
+from preflight.engine.doctor.trials import trials_for
 from preflight.errors import ModuleError, PreflightError
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.modules import BUILTINS
+from preflight.modules.support.trial import Machine, Task, Trial
 from preflight.system.cancellation import run_shielded
 
 
@@ -20,9 +21,18 @@ async def try_modules(machine: Operations, report: Report, limit_s: float) -> No
     """Report one step for each trial, and list the modules that have none."""
     password = f"{secrets.token_urlsafe(24)}aA1!"  # the suffix satisfies complexity rules
     report.secrets.add(password)
-    trials = list(trials_for(machine, password))
-    for trial in trials:
-        step = f"module {trial.module}"
+    info = machine.target.info
+    subject = Machine(machine.name, machine.windows, info.init, password, machine.path)
+    fallback = {trial.module: Trial(*trial[1:]) for trial in trials_for(machine, password)}
+    untried: list[str] = []
+    for name, builtin in BUILTINS.items():
+        if info.runtime_kind not in builtin.requires.runtimes:
+            continue
+        trial = builtin.trial(subject) if builtin.trial else fallback.get(name)
+        if trial is None:
+            untried.append(name)
+            continue
+        step = f"module {name}"
         if trial.privileged and not machine.privileged:
             report.add(step, "skipped", "needs elevation")
             continue
@@ -31,10 +41,8 @@ async def try_modules(machine: Operations, report: Report, limit_s: float) -> No
             await report.run(step, run.run_phases(), None)
         finally:
             if run.needs_cleanup:
-                await report.clean_up(f"{trial.module} {machine.name}", run.remove(), limit_s)
-    tried, runtime = {trial.module for trial in trials}, machine.target.info.runtime_kind
-    supported = {name for name, builtin in BUILTINS.items() if runtime in builtin.requires.runtimes}
-    report.add("other modules", "skipped", ", ".join(sorted(supported - tried)))
+                await report.clean_up(f"{name} {machine.name}", run.remove(), limit_s)
+    report.add("other modules", "skipped", ", ".join(sorted(untried)))
 
 
 class _TrialRun:

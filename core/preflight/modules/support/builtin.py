@@ -1,33 +1,56 @@
-"""The declaration that each built-in module exports as ``BUILTIN``."""
+"""The declaration that each built-in module exports as ``BUILTIN``.
+
+The rest is declared by docstrings, in Markdown: that of the file is the module's reference text,
+with a one-line summary and an example, and that of each field of ``params`` describes the param.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import msgspec
 
 from preflight.interfaces.module import Args, Module, Requirements
+from preflight.modules.support.elevation import Elevation
+from preflight.modules.support.trial import Machine, Trial
+from preflight.project.playbook.model import TaskSpec
+
+Category = Literal["files", "commands", "software", "accounts", "system", "checks"]
 
 
 class Builtin(NamedTuple):
-    """A built-in module with its params type and its requirements.
-
-    ``validate`` raises ``ModuleError`` for params that match their type but are invalid on every
-    target. ``sources`` lists the params that name a file or folder on the controller, and
-    ``optional_sources`` those that may. ``templates`` lists the sources that are rendered.
-    Reviews, the state and bundles all rely on these declarations.
-
-    If ``list_folder`` is set, the sources are folders. It takes one and the ``exclude`` param, and
-    returns the relative names that the module reads.
-    """
+    """Everything that the rest of the program knows about a built-in module."""
 
     params: type[msgspec.Struct]
     module: Module
     requires: Requirements = Requirements()
     validate: Callable[[Args], object] | None = None
+    """Raises ``ModuleError`` for params that match their type but are invalid on every target."""
     sources: tuple[str, ...] = ()
+    """The params that name a file on the controller, for reviews, the state and bundles."""
     optional_sources: tuple[str, ...] = ()
+    """The params that may name one."""
     templates: tuple[str, ...] = ()
+    """The sources that are rendered."""
     list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None
+    """Makes the sources folders. Given one and ``exclude``, returns the names that are read."""
+    category: Category | None = None
+    """Its group in the manual's list of modules."""
+    elevation: Elevation | None = None
+    """The tasks that need administrator rights on Windows."""
+    lint: Callable[[TaskSpec], Iterable[str]] | None = None
+    """Yields warnings about a task, whose params are unrendered and may be invalid."""
+    ansible: Mapping[str, str] = {}
+    """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
+    param_hints: Mapping[str, str] = {}
+    """Maps params that it lacks, such as Ansible's, to what should be written instead."""
+    trial: Callable[[Machine], Trial | None] | None = None
+    """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
+    creates_files: bool = False
+    """Whether a local task may create the source file of a later one."""
+    is_command: bool = False
+    """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
+    in_bundle: Callable[[Path], Module] | None = None
+    """Returns the module to use in a bundle, given the path of the journal of restarts."""

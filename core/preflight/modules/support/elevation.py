@@ -4,14 +4,37 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Callable
 from pathlib import PureWindowsPath
-from typing import cast
+from typing import NamedTuple, cast
 
 from preflight.interfaces.module import Args
 
 _USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
 _POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
+
+
+class Elevation(NamedTuple):
+    """The tasks of a module that need administrator rights.
+
+    ``applies`` takes a task's params, which may be invalid. ``when`` says the same for the manual.
+    """
+
+    when: str
+    applies: Callable[[Args], bool]
+
+
+ALWAYS = Elevation("always", lambda _: True)
+
+
+def in_protected_folder(param: str) -> Elevation:
+    """Return the rule for a module that writes to the path in ``param``."""
+    return Elevation(
+        "in Program Files, the Windows folder (except `Temp`), the shared Start menu "
+        "or the public desktop",
+        lambda args: _is_protected(args.get(param)),
+    )
 
 
 def needs_elevation(module: str, args: Args) -> bool:

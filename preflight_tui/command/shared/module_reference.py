@@ -1,0 +1,170 @@
+"""Build the reference of the built-in modules from their source files.
+
+Run this file as a module to write the generated parts of the manual.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import json
+import re
+import sys
+from collections.abc import Iterable, Iterator
+from itertools import pairwise
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+from msgspec import inspect as types
+
+from preflight.modules import BUILTINS, reference_text
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, WINDOWS
+
+COMMAND = "python -m preflight_tui.command.shared.module_reference"
+_NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
+_TYPE_NAMES: dict[type[types.Type], str] = {
+    types.StrType: "text",
+    types.IntType: "number",
+    types.FloatType: "number",
+    types.BoolType: "boolean",
+    types.ListType: "list",
+    types.VarTupleType: "list",
+    types.DictType: "map",
+    types.StructType: "map",
+    types.AnyType: "any",
+    types.CustomType: "any",
+}
+
+
+class Param(NamedTuple):
+    """A param of a module. ``fields`` are the keys of its value, or of the entries of its list."""
+
+    name: str
+    type: str
+    default: str
+    description: str
+    fields: list[Param]
+
+
+def summary(module: str) -> str:
+    """Return the first line of a module's reference text."""
+    return reference_text(module).partition("\n")[0]
+
+
+def params_of(kind: type[msgspec.Struct]) -> list[Param]:
+    """Describe the fields of a params type, the required ones first."""
+    info = types.type_info(kind)
+    assert isinstance(info, types.StructType)
+    descriptions = _attribute_docstrings(kind)
+    return [
+        Param(
+            field.encode_name,
+            _type_name(field.type),
+            "required" if field.required else _format_default(field.default),
+            descriptions.get(field.name, ""),
+            [param for nested in _structs_in(field.type) for param in params_of(nested)],
+        )
+        for field in sorted(info.fields, key=lambda field: not field.required)
+    ]
+
+
+def _attribute_docstrings(kind: type) -> dict[str, str]:
+    docstrings: dict[str, str] = {}
+    for base in reversed(kind.__mro__[: kind.__mro__.index(msgspec.Struct)]):
+        (definition,) = ast.parse(inspect.getsource(base)).body
+        assert isinstance(definition, ast.ClassDef)
+        for pair in pairwise(definition.body):
+            match pair:
+                case ast.AnnAssign(ast.Name(name)), ast.Expr(ast.Constant(str(text))):
+                    docstrings[name] = " ".join(text.split())
+                case _:
+                    pass
+    return docstrings
+
+
+def _alternatives(info: types.Type) -> Iterator[types.Type]:
+    if isinstance(info, types.Metadata):
+        yield from _alternatives(info.type)
+    elif isinstance(info, types.UnionType):
+        for member in info.types:
+            yield from _alternatives(member)
+    elif not isinstance(info, types.NoneType):
+        yield info
+
+
+def _structs_in(info: types.Type) -> Iterator[type[msgspec.Struct]]:
+    for option in _alternatives(info):
+        if isinstance(option, types.StructType):
+            yield option.cls
+        elif isinstance(option, types.CollectionType):
+            yield from _structs_in(option.item_type)
+
+
+def _type_name(info: types.Type) -> str:
+    names: list[str] = []
+    for option in _alternatives(info):
+        if isinstance(option, types.LiteralType):
+            names += [f"`{value}`" for value in option.values]
+        else:
+            names.append(_TYPE_NAMES[type(option)])
+    return ", ".join(dict.fromkeys(names))
+
+
+def _format_default(value: object) -> str:
+    if value in (msgspec.NODEFAULT, None, "", ()):
+        return ""
+    return f"`{value if isinstance(value, str) else json.dumps(value)}`"
+
+
+def page(module: str) -> str:
+    """Return a module's page: its text up to the first heading, its params, then the rest."""
+    builtin = BUILTINS[module]
+    introduction, *sections = re.split(r"\n+(?=## )", reference_text(module).strip(), maxsplit=1)
+    tables = _param_tables("param", params_of(builtin.params))
+    parts = [_NOTICE, f"# {module}", introduction, *tables, _requirements(builtin), *sections]
+    return "\n\n".join(parts) + "\n"
+
+
+def _param_tables(heading: str, params: list[Param]) -> Iterator[str]:
+    rows = ((f"`{param.name}`", param.type, param.default, param.description) for param in params)
+    yield _table((heading, "type", "default", "description"), rows)
+    for param in params:
+        if param.fields:
+            yield from _param_tables(f"field of `{param.name}`", param.fields)
+
+
+def _requirements(builtin: Builtin) -> str:
+    runtimes = builtin.requires.runtimes
+    platforms = "Windows" if WINDOWS in runtimes else "POSIX"
+    lines = [f"Targets: {'POSIX and Windows' if runtimes == EVERYWHERE else platforms}."]
+    if builtin.requires.root:
+        lines.append("Needs [root](../playbooks.md#root-rights-with-sudo-become) on POSIX.")
+    if builtin.elevation is not None:
+        lines.append(f"Needs administrator rights on Windows: {builtin.elevation.when}.")
+    return "\n".join(f"- {line}" for line in lines)
+
+
+def _table(headings: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:
+    return "\n".join(
+        "| " + " | ".join(cell.replace("|", r"\|") for cell in row) + " |"
+        for row in (headings, ("---",) * len(headings), *rows)
+    )
+
+
+def generated_pages(docs: Path) -> dict[Path, str]:
+    """Return the correct text of each page in ``docs`` that is generated, wholly or in part."""
+    declared = [name for name, builtin in BUILTINS.items() if builtin.category]
+    return {docs / "modules" / f"{name}.md": page(name) for name in declared}
+
+
+def main() -> int:
+    """Update the manual of this checkout."""
+    for path, text in generated_pages(Path(__file__).parents[3] / "docs").items():
+        path.write_text(text, encoding="utf-8", newline="\n")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

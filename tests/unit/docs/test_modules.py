@@ -1,0 +1,105 @@
+"""Every built-in module declares itself completely, and the manual is generated from that."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from preflight.engine.preparation import try_prepare
+from preflight.modules import BUILTINS, reference_text
+from preflight.modules.support.params import bind
+from preflight.modules.support.trial import Machine
+from preflight.request import Request
+from preflight_tui.command.shared.module_reference import (
+    COMMAND,
+    Param,
+    generated_pages,
+    params_of,
+    summary,
+)
+
+DOCS = Path(__file__).parents[3] / "docs"
+MODULES = [name for name, builtin in BUILTINS.items() if builtin.category]
+
+
+def problems_of(folder: Path, tasks: str) -> list[str]:
+    """Return the errors and warnings of a task list, except for files that the reader provides."""
+    playbook = tasks if re.search("^tasks:", tasks, re.MULTILINE) else f"tasks:\n{tasks}"
+    (folder / "preflight.yml").write_text(
+        "inventory: {hosts: [{name: a, address: 127.0.0.1}]}", encoding="utf-8"
+    )
+    (folder / "play.yml").write_text(playbook, encoding="utf-8")
+    prepared, problems = try_prepare(Request(playbook=folder / "play.yml"))
+    problems += prepared.warnings() if prepared else []
+    return [text for text in map(str, problems) if "; looked for " not in text]
+
+
+def undescribed(params: list[Param]) -> Iterator[str]:
+    for param in params:
+        if not param.description:
+            yield param.name
+        yield from undescribed(param.fields)
+
+
+def test_generated_pages_are_current() -> None:
+    stale = [
+        path.name
+        for path, text in generated_pages(DOCS).items()
+        if not path.is_file() or path.read_text(encoding="utf-8") != text
+    ]
+    assert stale == [], f"run: {COMMAND}"
+    assert {path.stem for path in (DOCS / "modules").iterdir()} == set(BUILTINS)
+
+
+@pytest.mark.parametrize("name", MODULES)
+def test_module_and_params_are_described(name: str) -> None:
+    assert re.fullmatch(r"[A-Z]\w+s\b.*\.", summary(name)), "begin like 'Sets the time zone.'"
+    assert "``" not in reference_text(name).replace("```", ""), "write Markdown"
+    assert list(undescribed(params_of(BUILTINS[name].params))) == []
+
+
+@pytest.mark.parametrize("name", MODULES)
+def test_examples_are_valid(tmp_path: Path, name: str) -> None:
+    examples = re.findall(r"^```yaml\n(.*?)^```", reference_text(name), re.MULTILINE | re.DOTALL)
+    assert any(f" {name}:" in example for example in examples), "the docstring needs an example"
+    assert problems_of(tmp_path, "".join(examples)) == []
+
+
+@pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].ansible])
+def test_ansible_hints_are_valid_tasks(tmp_path: Path, name: str) -> None:
+    tasks = "".join(f"- {name}: {params}\n" for params in BUILTINS[name].ansible.values())
+    assert problems_of(tmp_path, tasks) == []
+
+
+@pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].trial])
+def test_trial_is_described_and_has_valid_params(name: str) -> None:
+    make_trial = BUILTINS[name].trial
+    assert make_trial.__doc__
+    posix = Machine("pfdoctor-1", False, "systemd", "password", "/tmp/{}".format)
+    windows = Machine("pfdoctor-1", True, "", "password", r"C:\Temp\{}".format)
+    trials = [trial for trial in map(make_trial, (posix, windows)) if trial]
+    tasks = [task for trial in trials for task in (*trial.create, *trial.change, *trial.remove)]
+    assert name in dict(tasks)
+    for module, params in tasks:
+        if not isinstance(params.get("content"), bytes):
+            bind(params, BUILTINS[module].params)
+
+
+def test_links_lead_to_a_heading() -> None:
+    def anchors(page: Path) -> set[str]:
+        titles = re.findall(r"^#+ (.+)$", page.read_text(encoding="utf-8"), re.MULTILINE)
+        return {"", *(re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in titles)}
+
+    broken = [
+        f"{page.name}: {path}#{anchor}"
+        for page in DOCS.rglob("*.md")
+        for path, anchor in re.findall(
+            r"\]\(([\w./-]+\.md|(?=#))#?([\w-]*)\)", page.read_text(encoding="utf-8")
+        )
+        if not (target := page.parent / path if path else page).is_file()
+        or anchor not in anchors(target)
+    ]
+    assert broken == []
