@@ -1,4 +1,4 @@
-"""Encode and decode JSON frames, deferring the decoding of large members."""
+"""Split a byte stream into lines, and encode and decode them as JSON."""
 
 from __future__ import annotations
 
@@ -13,12 +13,14 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-
 LAZY_CHARS = 64 * 1024
 """In larger frames, params and results are decoded by their consumer, not the reader thread."""
 
 _WHITESPACE = " \t\r\n"
 _PAUSE_GC_CHARS = 1 << 20
+
+HEAD_BYTES = 4096
+"""The prefix of an oversized line that is kept to find its id (docs/protocol.md, section 1)."""
 
 
 def _reject_constant(name: str) -> object:
@@ -233,3 +235,59 @@ def _skip_container(text: str, start: int) -> int:
         i = bracket.end()
         depth += 1 if text[i - 1] in "{[" else -1
     return i
+
+
+class Oversize:
+    """The prefix and total length, without the newline, of a line over the limit."""
+
+    __slots__ = ("head", "size")
+
+    def __init__(self, head: bytes, size: int) -> None:
+        self.head = head
+        self.size = size
+
+
+class Framer:
+    """An incremental line splitter.
+
+    A line longer than ``limit`` bytes, not counting the newline, is discarded as it arrives and
+    reported as an Oversize.
+    """
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._parts: list[bytes] = []
+        self._size = 0
+        self._head: bytes | None = None
+
+    def feed(self, chunk: bytes) -> list[bytes | Oversize]:
+        """Return the lines that this chunk completes."""
+        lines: list[bytes | Oversize] = []
+        start = 0
+        while (end := chunk.find(b"\n", start)) >= 0:
+            self._append(chunk[start:end])
+            lines.append(self._pop_line())
+            start = end + 1
+        if start < len(chunk):
+            self._append(chunk[start:])
+        return lines
+
+    def end(self) -> list[bytes | Oversize]:
+        """Return the final line if the stream ended without a newline."""
+        return [self._pop_line()] if self._size else []
+
+    def _append(self, piece: bytes) -> None:
+        self._size += len(piece)
+        if self._head is not None:
+            return
+        self._parts.append(piece)
+        if self._size > self._limit:
+            self._head = b"".join(self._parts)[:HEAD_BYTES]
+            self._parts.clear()
+
+    def _pop_line(self) -> bytes | Oversize:
+        line = b"".join(self._parts) if self._head is None else Oversize(self._head, self._size)
+        self._parts = []
+        self._size = 0
+        self._head = None
+        return line

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import signal
 from queue import Empty, SimpleQueue
-from threading import Lock
+from threading import Lock, Thread, get_ident
+from time import sleep
 
 from preflight_sdk.errors import Cancelled
+from preflight_sdk.process import INTERRUPT_SIGNAL, interrupt_thread
 from preflight_sdk.results import RunInfo
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from types import FrameType
     from typing import Protocol
-
-    from preflight_sdk.interrupts import Interruptible
 
     Wakeup = SimpleQueue[None]
 
@@ -26,6 +28,8 @@ if TYPE_CHECKING:
 
 
 _NO_RUN = RunInfo()
+
+_RETRY_S = 0.02
 
 
 class Context:
@@ -80,8 +84,6 @@ class Context:
         Use it around downloads, ``subprocess.run`` and ``time.sleep``. On Windows and in concurrent
         items, Cancelled is raised only when the block ends.
         """
-        from preflight_sdk.interrupts import Interruptible  # rarely needed
-
         return Interruptible(self)
 
     def raise_if_cancelled(self) -> None:
@@ -153,3 +155,57 @@ def wait_on(wakeup: Wakeup, seconds: float | None) -> bool:
     except Empty:
         return False
     return True
+
+
+class Interruptible:
+    """The context manager returned by :meth:`Context.interruptible`."""
+
+    def __init__(self, ctx: Context) -> None:
+        self._ctx = ctx
+        self._thread = 0
+        self._inside = False
+
+    def __enter__(self) -> None:
+        import inspect  # slows startup, and is rarely needed
+
+        self._ctx.raise_if_cancelled()
+        if not INTERRUPT_SIGNAL:
+            return
+        try:
+            self._previous_handler = signal.signal(INTERRUPT_SIGNAL, self._interrupt)
+        except ValueError:  # only the main thread can be interrupted
+            return
+        self._thread = get_ident()
+        frame = inspect.currentframe()
+        self._block = frame.f_back if frame else None
+        self._inside = True
+        self._ctx.add_wakeup(self)
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        self._inside = False
+        if self._thread:
+            self._block = None
+            self._ctx.remove_wakeup(self)
+            signal.signal(INTERRUPT_SIGNAL, self._previous_handler or signal.SIG_DFL)
+        if kind is None:
+            self._ctx.raise_if_cancelled()
+
+    def put(self, _: None) -> None:
+        """Receive the cancellation on the reader thread."""
+        Thread(target=self._signal_thread, daemon=True).start()
+
+    def _signal_thread(self) -> None:
+        # Repeat, because a signal that arrives just before a system call does not interrupt it.
+        while self._inside:
+            interrupt_thread(self._thread)
+            sleep(_RETRY_S)
+
+    def _interrupt(self, number: int, frame: FrameType | None) -> None:
+        if not self._inside or not self._ctx.is_set:
+            return
+        while frame is not None and frame is not self._block:
+            if str(frame.f_globals.get("__name__")).startswith("preflight_sdk."):
+                return  # SDK operations raise on their own; never interrupt a partly written frame
+            frame = frame.f_back
+        self._inside = False  # interrupt only once, so that cleanup can run
+        self._ctx.raise_if_cancelled()

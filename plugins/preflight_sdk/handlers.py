@@ -1,24 +1,43 @@
-"""Call a plugin's handlers and convert their results and exceptions to responses."""
+"""Call a plugin's handlers, singly or for a batch, and convert what they return or raise."""
 
 from __future__ import annotations
 
+from queue import Empty, SimpleQueue
+from threading import Lock, Thread
+from time import sleep
+
 from preflight_sdk import errors
-from preflight_sdk.errors import Cancelled, HandleError, InvalidParams
-from preflight_sdk.results import ApplyResult, CheckResult
+from preflight_sdk.codec import Raw, encode
+from preflight_sdk.errors import Cancelled, HandleError, InvalidParams, MessageTooLarge, too_large
+from preflight_sdk.protocol import notification
+from preflight_sdk.results import ApplyResult, CheckResult, Item
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from preflight_sdk.connection import Writer
     from preflight_sdk.context import Context
+    from preflight_sdk.handle import Handle
 
     Outcome = dict[str, object] | tuple[int, str]
     """A result object, or an error's code and message."""
+
+    OpenHandle = Callable[[Context, int | None], Handle]
+    Report = Callable[[dict[str, object]], None]
 
 RESULTS: dict[str, type[CheckResult] | type[ApplyResult]] = {
     "check": CheckResult,
     "apply": ApplyResult,
 }
+
+MAX_THREADS = 64
+
+GATHER_S = 0.05
+"""Seconds for which check results are buffered, short enough to look immediate."""
+
+_MAX_BYTES = 1 << 20  # per notification; the host warns at 80% of its limit
+_ENVELOPE_BYTES = 1024
 
 
 def attempt(ctx: Context, work: Callable[[], object]) -> tuple[object, str | None]:
@@ -94,3 +113,240 @@ def show_traceback() -> None:
     import traceback
 
     traceback.print_exc()
+
+
+class Batch:
+    """A parsed batch request. Raises ValueError if the request is malformed."""
+
+    def __init__(self, params: dict[str, object]) -> None:
+        common = params.get("common")
+        items = params.get("items")
+        concurrency = params.get("concurrency")
+        if not (common is None or isinstance(common, dict)):
+            raise ValueError("common is not an object")
+        if not isinstance(items, list):
+            raise ValueError("items is not an array")
+        self._common: dict[str, object] = common or {}
+        self.concurrency = max(1, concurrency) if type(concurrency) is int else 1
+        self.own: dict[int, dict[str, object]] = {}
+        """The item-specific args, by index."""
+        self.unusable: list[int] = []
+        for item in items:  # pyright: ignore[reportUnknownVariableType]
+            self._read(item)  # pyright: ignore[reportUnknownArgumentType]
+        try:
+            _copy_dict(self._common)
+        except RecursionError:
+            raise ValueError("common is nested too deeply") from None
+
+    def item(self, index: int) -> Item:
+        """Return an item with its args merged over a fresh copy of the common args."""
+        return Item(index, {**_copy_dict(self._common), **self.own[index]})
+
+    def _read(self, item: object) -> None:
+        members: dict[str, object] = item if isinstance(item, dict) else {}  # pyright: ignore[reportUnknownVariableType]
+        index, args = members.get("index"), members.get("args")
+        if type(index) is not int:
+            raise ValueError("an item has no index")
+        if index in self.own or index in self.unusable:
+            raise ValueError(f"index {index} is duplicated")
+        if args is None or isinstance(args, dict):
+            self.own[index] = args or {}
+        else:
+            self.unusable.append(index)
+
+
+class BatchRun:
+    """The execution of one batch."""
+
+    def __init__(
+        self, module: object, method: str, ctx: Context, *, diff: bool, report: Report
+    ) -> None:
+        self._module = module
+        self._method = method
+        self._ctx = ctx
+        self._diff = diff
+        self._report = report
+
+    def run(self, batch: Batch, open_handle: OpenHandle) -> str:
+        """Run the batch. Return the error that failed it as a whole, or an empty string.
+
+        On cancellation, return early without reporting the unfinished items.
+        """
+        for index in batch.unusable:
+            self._report({"index": index, **failed(self._method, "args is not an object")})
+        handler = getattr(self._module, f"{self._method}_batch", None)
+        try:
+            if callable(handler):
+                return self._run_batch_handler(handler, batch, open_handle)
+            self._run_each(batch, list(batch.own), open_handle)
+        except Cancelled:
+            pass
+        return ""
+
+    def _run_batch_handler(
+        self, handler: Callable[..., object], batch: Batch, open_handle: OpenHandle
+    ) -> str:
+        """Call the plugin's batch handler. If it raises, run the remaining items one by one."""
+        items = [batch.item(index) for index in batch.own]
+        handle = open_handle(self._ctx, None)
+        unreported = set(batch.own)
+        mutex = Lock()
+        target_failed = False
+
+        def report(item: Item, result: CheckResult | ApplyResult) -> None:
+            wire = wire_of(self._method, result, diff=self._diff)
+            if isinstance(wire, tuple):
+                raise TypeError(wire[1])
+            with mutex:
+                if item.index not in unreported:
+                    raise ValueError(
+                        f"item {item.index} was already reported or is not in the batch"
+                    )
+                unreported.remove(item.index)
+            self._report({"index": item.index, **wire})
+
+        def work() -> None:
+            nonlocal target_failed
+            try:
+                handler(self._ctx, items, handle, report)
+            except HandleError as exc:  # a retry would wait and fail again for every item
+                target_failed = not isinstance(exc, MessageTooLarge)
+                raise
+
+        try:
+            _, error = attempt(self._ctx, work)
+        finally:
+            handle.end()
+        if error is None or target_failed:
+            return error or ""
+        self._run_each(batch, [index for index in batch.own if index in unreported], open_handle)
+        return ""
+
+    def _run_each(self, batch: Batch, pending: list[int], open_handle: OpenHandle) -> None:
+        """Run the items on up to ``concurrency`` threads, including this one."""
+        max_threads = getattr(self._module, "max_concurrency", MAX_THREADS)
+        count = min(batch.concurrency, len(pending), MAX_THREADS, max(1, max_threads))
+        indexes: SimpleQueue[int] = SimpleQueue()
+        for index in pending:
+            indexes.put(index)
+        ended: SimpleQueue[BaseException | None] = SimpleQueue()
+
+        def work() -> None:
+            try:
+                self._work(batch, indexes, open_handle)
+                ended.put(None)
+            except BaseException as exc:  # re-raised on the main thread
+                ended.put(exc)
+
+        for _ in range(count - 1):
+            Thread(target=work, daemon=True).start()
+        work()
+        failures = [ended.get() for _ in range(max(1, count))]
+        for failure in failures:
+            if failure is not None:
+                raise failure
+
+    def _work(self, batch: Batch, indexes: SimpleQueue[int], open_handle: OpenHandle) -> None:
+        while not self._ctx.is_set:
+            try:
+                item = batch.item(indexes.get_nowait())
+            except Empty:
+                return
+            outcome = self._run_item(item, open_handle)
+            if isinstance(outcome, tuple):
+                outcome = failed(self._method, outcome[1])
+            if not (self._ctx.is_set and outcome.get("error")):
+                self._report({"index": item.index, **outcome})
+
+    def _run_item(self, item: Item, open_handle: OpenHandle) -> Outcome:
+        handler = getattr(self._module, self._method)
+        ctx = self._ctx.child()
+        handle = open_handle(ctx, item.index)
+        try:
+            return outcome_of(
+                self._method, ctx, lambda: handler(ctx, item.args, handle), diff=self._diff
+            )
+        finally:
+            handle.end()
+            ctx.end()
+
+
+def _copy_dict(value: dict[str, object]) -> dict[str, object]:
+    """Return a deep copy, so that one item cannot modify another item's args."""
+    return {name: _copy(member) for name, member in value.items()}
+
+
+def _copy(value: object) -> object:
+    if isinstance(value, dict):
+        return _copy_dict(value)  # pyright: ignore[reportUnknownArgumentType]
+    if isinstance(value, list):
+        return [_copy(member) for member in value]  # pyright: ignore[reportUnknownVariableType, reportUnknownArgumentType]
+    return value
+
+
+class Progress:
+    """A thread-safe sender of item results. With ``gather``, it buffers them briefly."""
+
+    def __init__(self, id_text: str, writer: Writer, *, gather: bool) -> None:
+        self._id = Raw(id_text.encode())
+        self._writer = writer
+        self._max_bytes = min(writer.limit // 2, _MAX_BYTES)
+        self._mutex = Lock()
+        self._waiting: list[Raw] = []
+        self._waiting_bytes = 0
+        self._wakeup: SimpleQueue[bool] | None = None
+        if gather:
+            self._wakeup = SimpleQueue()
+            Thread(target=self._gather, args=(self._wakeup,), daemon=True).start()
+
+    def add(self, entry: dict[str, object]) -> None:
+        """Report a finished item. Raises Cancelled if the host is gone."""
+        data = self._encode_within_limit(entry)
+        with self._mutex:
+            if self._waiting_bytes + len(data) > self._max_bytes:
+                self._flush()
+            self._waiting.append(Raw(data))
+            self._waiting_bytes += len(data) + 1
+            if self._wakeup is None:
+                self._flush()
+            elif len(self._waiting) == 1:
+                self._wakeup.put(True)
+
+    def rest(self) -> list[Raw]:
+        """Return the unsent entries. No entry may be added afterwards."""
+        with self._mutex:
+            rest, self._waiting = self._waiting, []
+        if self._wakeup is not None:
+            self._wakeup.put(False)
+        return rest
+
+    def send(self, entries: list[Raw]) -> None:
+        """Send a ``progress`` notification. Raises Cancelled if the host is gone."""
+        frame = notification("progress", {"id": self._id, "results": entries})
+        self._writer.send("progress", frame)
+
+    def _gather(self, wakeup: SimpleQueue[bool]) -> None:
+        while wakeup.get():
+            sleep(GATHER_S)
+            try:
+                with self._mutex:
+                    self._flush()
+            except (Cancelled, HandleError):  # the item threads get the same error
+                return
+
+    def _flush(self) -> None:
+        """Send the buffered entries. The caller holds the mutex, which preserves their order."""
+        if self._waiting:
+            waiting, self._waiting, self._waiting_bytes = self._waiting, [], 0
+            self.send(waiting)
+
+    def _encode_within_limit(self, entry: dict[str, object]) -> bytes:
+        """Encode an entry. If it is too large, drop its changes or replace it with an error."""
+        capacity = self._writer.limit - _ENVELOPE_BYTES
+        data = encode(entry)
+        if len(data) > capacity and "changes" in entry:
+            data = encode({name: entry[name] for name in entry if name != "changes"})
+        if len(data) > capacity:
+            error = too_large("the item's result", len(data), self._writer.limit)
+            data = encode({"index": entry["index"], "error": error})
+        return data

@@ -9,16 +9,21 @@ from __future__ import annotations
 
 import dataclasses
 import enum
+import operator
+import re
 import types
 import typing
 
 from preflight_sdk.errors import InvalidParams
-from preflight_sdk.rules import KEYWORDS, broken_rules
 
 if typing.TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Mapping
 
     T = typing.TypeVar("T")
+
+    Rule = tuple[type | tuple[type, ...], Callable[..., object], str]
+    """The types that a rule applies to, its predicate and its error message."""
+
 
 _DRAFT = "https://json-schema.org/draft/2020-12/schema"
 _JSON_TYPES: dict[object, str] = {
@@ -161,7 +166,7 @@ def _load_object(kind: type, args: Mapping[str, object], path: str, errors: list
         errors_before_field = len(errors)
         value = values[field.name] = _load(hint, args[field.name], field_path, errors)
         if len(errors) == errors_before_field:
-            errors += broken_rules(field_path, value, field.metadata)
+            errors += rule_violations(field_path, value, field.metadata)
     return kind(**values) if len(errors) == errors_before else None
 
 
@@ -260,3 +265,40 @@ def _is_dataclass(hint: object) -> typing.TypeGuard[type]:
 
 def _short(value: object) -> str:
     return repr(value)[:80]
+
+
+def _has_min_length(value: str, bound: int) -> bool:
+    return len(value) >= bound
+
+
+def _has_max_length(value: str, bound: int) -> bool:
+    return len(value) <= bound
+
+
+def _matches(value: str, pattern: str) -> bool:
+    return re.search(pattern, value) is not None
+
+
+_NUMBER = (int, float)
+_RULES: dict[str, Rule] = {
+    "minimum": (_NUMBER, operator.ge, "must be at least {}"),
+    "maximum": (_NUMBER, operator.le, "must be at most {}"),
+    "exclusiveMinimum": (_NUMBER, operator.gt, "must be more than {}"),
+    "exclusiveMaximum": (_NUMBER, operator.lt, "must be less than {}"),
+    "minLength": (str, _has_min_length, "must have at least {} characters"),
+    "maxLength": (str, _has_max_length, "must have at most {} characters"),
+    "pattern": (str, _matches, "must match {}"),
+    "minItems": ((list, tuple), _has_min_length, "must have at least {} items"),
+    "maxItems": ((list, tuple), _has_max_length, "must have at most {} items"),
+}
+KEYWORDS = frozenset({*_RULES, "description", "title", "examples", "format", "deprecated"})
+
+
+def rule_violations(path: str, value: object, metadata: Mapping[str, object]) -> list[str]:
+    """Return an error message for each rule that the value breaks."""
+    broken: list[str] = []
+    for name, bound in metadata.items():
+        rule = _RULES.get(name)
+        if rule is not None and isinstance(value, rule[0]) and not rule[1](value, bound):
+            broken.append(f"{path} {rule[2].format(bound)}, not {repr(value)[:80]}")
+    return broken

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from preflight_sdk.framing import HEAD_BYTES, Framer, Oversize
+from preflight_sdk.codec import HEAD_BYTES, Framer, Oversize
 
 LIMIT = 20
 

@@ -11,9 +11,9 @@ from queue import SimpleQueue
 import pytest
 
 from preflight_sdk.codec import split
+from preflight_sdk.connection import Ops
 from preflight_sdk.context import Context
 from preflight_sdk.errors import Cancelled, HandleError, MessageTooLarge, OpTimeout
-from preflight_sdk.ops import Ops
 from tests.support.waiting import TIMEOUT_S, wait_until
 
 Frame = dict[str, object]

@@ -7,6 +7,7 @@ Add lines for a new release, and never remove one.
 import ast
 import inspect
 import pkgutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -41,3 +42,15 @@ def test_imports_only_public_standard_modules():
                 imported.add(node.module.partition(".")[0])
     public = {name for name in sys.stdlib_module_names if not name.startswith("_")}
     assert imported - public == {"__future__", "preflight_sdk"}
+
+
+def test_former_modules_import_in_every_form():
+    code = (
+        "import preflight_sdk; served = preflight_sdk.served.Served\n"
+        "from preflight_sdk import files; import preflight_sdk.system\n"
+        "from preflight_sdk.fake_target import FakeTarget\n"
+        "assert served is preflight_sdk.dispatch.Dispatcher\n"
+        "assert FakeTarget is preflight_sdk.testing.FakeTarget\n"
+        "assert not hasattr(preflight_sdk, 'unknown')\n"
+    )
+    subprocess.run([sys.executable, "-c", code], check=True)

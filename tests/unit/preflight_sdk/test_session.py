@@ -11,11 +11,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from preflight_sdk import ApplyResult, CheckResult, Context, Handle
-from preflight_sdk.served import Served
-from preflight_sdk.session import Session
+from preflight_sdk.dispatch import Dispatcher
+from preflight_sdk.serve import Session
 
 if TYPE_CHECKING:
-    from preflight_sdk.wire import Writer
+    from preflight_sdk.connection import Writer
 
 I1 = b'{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocol_version":2}}\n'
 Args = dict[str, object]
@@ -55,7 +55,7 @@ class ManualSession:
     def __init__(self, limit: int = 1 << 20, *, ready: bool = True) -> None:
         self.writer = Recorder()
         self.jobs: list[object] = []
-        served = Served(Demo, capabilities=(), limit=limit)
+        served = Dispatcher(Demo, capabilities=(), limit=limit)
         writer = cast("Writer", self.writer)
         served.writer = writer
         self.session = Session(served, writer, self.jobs.append)

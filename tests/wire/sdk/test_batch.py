@@ -57,7 +57,7 @@ def test_check_batch_loops_over_check_and_own_args_win(spawn: Spawn) -> None:
 
 def test_check_results_are_coalesced(spawn: Spawn) -> None:
     host = spawn_with_extensions(
-        spawn, top="from preflight_sdk import progress; progress.GATHER_S = 300"
+        spawn, top="from preflight_sdk import handlers; handlers.GATHER_S = 300"
     )
     nothing: dict[str, object] = {}
     send_batch(host, *(nothing for _ in range(100)))

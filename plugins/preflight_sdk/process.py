@@ -1,4 +1,4 @@
-"""Platform-specific signal handling and I/O."""
+"""The plugin's process: its standard streams, signals and forks, on POSIX and Windows."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ if TYPE_CHECKING:
 
 _CHUNK_BYTES = 64 * 1024
 
+
 if sys.platform == "win32":
     from threading import Thread
 
-    def wake_on_end(interrupt: Callable[[], None]) -> int:
+    def watch_termination(interrupt: Callable[[], None]) -> int:
         """Call ``interrupt`` on Ctrl-Break, the Windows counterpart of SIGTERM.
 
         Works even while the main thread is blocked. Pass the result to :func:`next_chunk`.
@@ -35,27 +36,26 @@ if sys.platform == "win32":
         """Read from the host. Return empty bytes at end of file."""
         return os.read(wire_in, _CHUNK_BYTES)
 
-    KNOCK = 0
+    INTERRUPT_SIGNAL = 0
 
-    def knock(thread: int) -> None:
+    def interrupt_thread(thread: int) -> None:
         """Do nothing: Windows signals cannot interrupt a blocked thread."""
 
-    def end_group() -> None:
+    def terminate_group() -> None:
         """Do nothing: the host's job object terminates leftover processes."""
 
-    def takes_more(fd: int) -> bool:
+    def is_writable(fd: int) -> bool:
         """Return True: Windows cannot poll a pipe for writability."""
         return True
 
-    def guard(leave_wire: Callable[[], None]) -> None:
+    def guard_forks(leave_wire: Callable[[], None]) -> None:
         """Do nothing: Windows has no fork."""
 
 else:
     import select
+    from threading import get_ident
 
-    from preflight_sdk.forks import guard as guard
-
-    def wake_on_end(interrupt: Callable[[], None]) -> int:
+    def watch_termination(interrupt: Callable[[], None]) -> int:
         """Return a descriptor that receives a byte per signal, even if the main thread blocks."""
         read_end, write_end = os.pipe()
         os.set_blocking(write_end, False)
@@ -75,20 +75,74 @@ else:
             if wire_in in ready:
                 return os.read(wire_in, _CHUNK_BYTES)
 
-    KNOCK: int = signal.SIGURG
+    INTERRUPT_SIGNAL: int = signal.SIGURG
     """The signal that interrupts a blocked thread. A late one is ignored by default."""
 
-    def knock(thread: int) -> None:
+    def interrupt_thread(thread: int) -> None:
         """Interrupt a thread's blocking call."""
-        signal.pthread_kill(thread, KNOCK)
+        signal.pthread_kill(thread, INTERRUPT_SIGNAL)
 
-    def end_group() -> None:
+    def terminate_group() -> None:
         """Send SIGTERM to the process group if this process leads it."""
         if os.getpgrp() == os.getpid():
             os.killpg(os.getpid(), signal.SIGTERM)
 
-    def takes_more(fd: int) -> bool:
+    def is_writable(fd: int) -> bool:
         """Return whether a short line can be written without blocking."""
         poller = select.poll()
         poller.register(fd, select.POLLOUT)
         return bool(poller.poll(0))
+
+    def guard_forks(leave_wire: Callable[[], None]) -> None:
+        """Make forked children call ``leave_wire`` and restore the default SIGTERM handler.
+
+        SIGTERM is blocked during the fork. Otherwise an early signal would reach the wakeup pipe
+        shared with the parent and cancel the parent's call.
+        """
+        masks: dict[int, set[int]] = {}
+
+        def block_sigterm() -> None:
+            masks[get_ident()] = set(signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]))
+
+        def restore_mask() -> None:
+            signal.pthread_sigmask(signal.SIG_SETMASK, masks.pop(get_ident()))
+
+        def reset_child() -> None:
+            signal.set_wakeup_fd(-1)
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            leave_wire()
+            restore_mask()
+
+        os.register_at_fork(
+            before=block_sigterm, after_in_parent=restore_mask, after_in_child=reset_child
+        )
+
+
+def claim_stdio() -> tuple[int, int]:
+    """Move stdin and stdout to private descriptors and return them.
+
+    Afterwards, descriptor 0 is the null device and 1 is stderr, for child processes too.
+    """
+    for fd in (0, 1, 2):
+        try:
+            os.fstat(fd)
+        except OSError:  # closed by the parent: occupy it, or the next open would reuse it
+            os.open(os.devnull, os.O_RDWR)
+    wire_in, wire_out = os.dup(0), os.dup(1)
+    null = os.open(os.devnull, os.O_RDONLY)
+    os.dup2(null, 0)
+    os.close(null)
+    os.dup2(2, 1)
+    if reconfigure := getattr(sys.stdout, "reconfigure", None):
+        reconfigure(line_buffering=True)
+    return wire_in, wire_out
+
+
+def log(text: str) -> None:
+    """Write a line to stderr, unless that would block."""
+    data = f"preflight_sdk: {text}\n".encode(errors="backslashreplace")[:2000]
+    try:
+        if is_writable(2):
+            os.write(2, data)
+    except OSError:
+        return

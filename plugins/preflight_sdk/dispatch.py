@@ -1,15 +1,25 @@
-"""Dispatch calls to the plugin's module and send exactly one response to each."""
+"""Run the host's calls on the main thread, and send exactly one response to each."""
 
 from __future__ import annotations
 
-from preflight_sdk import errors, extensions
+from threading import Lock
+
+from preflight_sdk import errors, protocol
 from preflight_sdk.codec import Raw, encode
+from preflight_sdk.connection import WirePort
 from preflight_sdk.context import Context
 from preflight_sdk.errors import Cancelled, MessageTooLarge
-from preflight_sdk.frames import answer, notification, refusal
 from preflight_sdk.handle import Handle
-from preflight_sdk.handlers import attempt, describe, outcome_of, show_traceback
-from preflight_sdk.port import WirePort
+from preflight_sdk.handlers import (
+    Batch,
+    BatchRun,
+    Progress,
+    attempt,
+    describe,
+    outcome_of,
+    show_traceback,
+)
+from preflight_sdk.protocol import error_frame, notification, result_frame
 from preflight_sdk.results import RunInfo
 
 TYPE_CHECKING = False
@@ -17,12 +27,11 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from typing import Protocol
 
-    from preflight_sdk.calls import Call, Calls
+    from preflight_sdk.codec import Envelope
+    from preflight_sdk.connection import Ops, Writer
     from preflight_sdk.handlers import Outcome
-    from preflight_sdk.handshake import Agreement
-    from preflight_sdk.ops import Ops
+    from preflight_sdk.protocol import Handshake
     from preflight_sdk.results import ApplyResult, CheckResult
-    from preflight_sdk.wire import Writer
 
     Args = dict[str, object]
 
@@ -53,8 +62,69 @@ if TYPE_CHECKING:
             ...
 
 
-class Served:
-    """A validated plugin module and its session settings."""
+class Call:
+    """A request from the host. ``id_text`` is its id exactly as it was sent."""
+
+    __slots__ = ("_envelope", "ctx", "id_text", "key", "method", "started")
+
+    def __init__(self, method: str, key: int | str, envelope: Envelope, ctx: Context) -> None:
+        self.method = method
+        self.key = key
+        self.id_text = envelope.id_text
+        self._envelope: Envelope | None = envelope
+        self.ctx = ctx
+        self.started = False
+
+    def take_params(self) -> object:
+        """Decode the params and release the frame. Raises ValueError for invalid JSON."""
+        envelope, self._envelope = self._envelope, None
+        return None if envelope is None else envelope.value("params")
+
+
+class Calls:
+    """A thread-safe table of in-flight calls."""
+
+    def __init__(self) -> None:
+        self._mutex = Lock()
+        self._calls: dict[int | str, Call] = {}
+
+    def add(self, call: Call) -> bool:
+        """Register a call. Return False if its id is already in flight."""
+        with self._mutex:
+            return self._calls.setdefault(call.key, call) is call
+
+    def start(self, call: Call) -> bool:
+        """Mark a call as started. Return False if it was cancelled while queued."""
+        with self._mutex:
+            call.started = self._calls.get(call.key) is call
+            return call.started
+
+    def finish(self, call: Call) -> bool:
+        """Remove a call before responding to it. Return whether it was cancelled."""
+        with self._mutex:
+            self._calls.pop(call.key, None)
+            return call.ctx.is_set
+
+    def cancel(self, key: object) -> Call | None:
+        """Cancel a call. If it had not started, return it: the caller must respond."""
+        with self._mutex:
+            call = self._calls.get(key) if isinstance(key, int | str) else None
+            if call is None:
+                return None
+            call.ctx.cancel()
+            if call.started:
+                return None
+            return self._calls.pop(call.key)
+
+    def cancel_all(self) -> list[Call]:
+        """Cancel every call and return the unstarted ones, to which the caller must respond."""
+        with self._mutex:
+            keys = list(self._calls)
+        return [call for key in keys if (call := self.cancel(key)) is not None]
+
+
+class Dispatcher:
+    """Runs calls on a validated plugin module."""
 
     def __init__(
         self, module: Module | type[Module], *, capabilities: Iterable[str], limit: int
@@ -67,14 +137,14 @@ class Served:
                 raise TypeError(f"a plugin needs {method}(ctx, args, handle)")
         self._sources = {name: _schema_source(self.module, name) for name in ("params", "config")}
         self.start: Callable[..., object] | None = getattr(self.module, "start", None)
-        self.capabilities = tuple(dict.fromkeys((*extensions.ALL, *capabilities)))
+        self.capabilities = tuple(dict.fromkeys((*protocol.EXTENSIONS, *capabilities)))
         self.limit = limit
         self.opening = False
         self.writer: Writer | None = None
         self._run_info = RunInfo()
         self._config: Args = {}
 
-    def run_start(self, agreement: Agreement) -> str:
+    def run_start(self, agreement: Handshake) -> str:
         """Call the plugin's ``start`` hook. Return its error, or an empty string."""
         assert self.start is not None
         try:
@@ -84,12 +154,12 @@ class Served:
             return f"start failed: {describe(exc)}"
         return ""
 
-    def schemas(self, agreement: Agreement) -> dict[str, object]:
+    def schemas(self, agreement: Handshake) -> dict[str, object]:
         """Return the schemas for the ``initialize`` response, if the host supports them.
 
         Raises TypeError if a dataclass cannot be converted to a schema.
         """
-        if extensions.PARAMS_SCHEMA not in agreement.capabilities:
+        if protocol.PARAMS_SCHEMA not in agreement.capabilities:
             return {}
         return {
             f"{name}_schema": Raw(
@@ -99,7 +169,7 @@ class Served:
             if source is not None
         }
 
-    def run(self, call: Call, agreement: Agreement, calls: Calls, ops: Ops) -> None:
+    def run(self, call: Call, agreement: Handshake, calls: Calls, ops: Ops) -> None:
         """Run a call on the main thread and send its response."""
         if not calls.start(call):
             return
@@ -116,22 +186,22 @@ class Served:
         call.ctx.cancel()  # a leftover handler thread must not block the next operation
         if cancelled:
             self._report_finished_items(call, outcome)
-            frame = refusal(call.id_text, errors.CANCELLED, _cancelled_text(call, outcome))
+            frame = error_frame(call.id_text, errors.CANCELLED, _cancelled_text(call, outcome))
         elif isinstance(outcome, dict):
-            frame = answer(call.id_text, outcome)
+            frame = result_frame(call.id_text, outcome)
         else:
-            frame = refusal(call.id_text, outcome[0], outcome[1])
+            frame = error_frame(call.id_text, outcome[0], outcome[1])
         try:
             self.writer.send(f"{call.method} result", frame)
         except MessageTooLarge as exc:
-            self.writer.send("error", refusal(call.id_text, errors.TOO_LARGE, str(exc)))
+            self.writer.send("error", error_frame(call.id_text, errors.TOO_LARGE, str(exc)))
 
-    def _outcome(self, call: Call, agreement: Agreement, ops: Ops) -> Outcome:
+    def _outcome(self, call: Call, agreement: Handshake, ops: Ops) -> Outcome:
         try:
             params = _object(call.take_params(), "params")
             if call.method == "configure":
                 return self._configure(call, params)
-            if call.method in extensions.METHODS:
+            if call.method in protocol.OPTIONAL_METHODS:
                 return self._run_batch(call, params, agreement, ops)
             args = _object(params.get("args"), "args")
         except ValueError as exc:
@@ -139,7 +209,7 @@ class Served:
         assert self.writer is not None
         handle = Handle(WirePort(ops, self.writer, call), call.ctx, agreement.info)
         handler = getattr(self.module, call.method)
-        diff = call.ctx.has_capability(extensions.DIFF)
+        diff = call.ctx.has_capability(protocol.DIFF)
         try:
             return outcome_of(
                 call.method, call.ctx, lambda: handler(call.ctx, args, handle), diff=diff
@@ -160,16 +230,14 @@ class Served:
         self._run_info, self._config = ctx.run, ctx.config
         return {}
 
-    def _run_batch(self, call: Call, params: Args, agreement: Agreement, ops: Ops) -> Outcome:
-        from preflight_sdk import batch, progress  # only needed for batches
-
+    def _run_batch(self, call: Call, params: Args, agreement: Handshake, ops: Ops) -> Outcome:
         assert self.writer is not None
-        request = batch.Batch(params)
+        request = Batch(params)
         method = call.method.removesuffix("_batch")
-        reporter = progress.Progress(call.id_text, self.writer, gather=method == "check")
+        reporter = Progress(call.id_text, self.writer, gather=method == "check")
         port = WirePort(ops, self.writer, call)
-        diff = call.ctx.has_capability(extensions.DIFF)
-        run = batch.BatchRun(self.module, method, call.ctx, diff=diff, report=reporter.add)
+        diff = call.ctx.has_capability(protocol.DIFF)
+        run = BatchRun(self.module, method, call.ctx, diff=diff, report=reporter.add)
         error = run.run(request, lambda ctx, index: Handle(port, ctx, agreement.info, index))
         rest: dict[str, object] = {"results": reporter.rest()}
         return {**rest, "error": error} if error else rest

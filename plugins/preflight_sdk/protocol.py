@@ -1,9 +1,25 @@
-"""Negotiate the protocol version, capabilities and size limit in ``initialize``."""
+"""The handshake, the extensions and the JSON-RPC frames. See docs/protocol.md."""
 
 from __future__ import annotations
 
+from preflight_sdk.codec import Raw, encode
 from preflight_sdk.errors import INVALID_PARAMS, VERSION_MISMATCH, InvalidMessage
 from preflight_sdk.results import TargetInfo
+
+PARAMS_SCHEMA = "preflight-tui/params-schema"
+RUN_DATA = "preflight-tui/run-data"
+BATCH = "preflight-tui/batch"
+PARENT = "preflight-tui/parent"
+BYTES = "preflight-tui/bytes"
+DIFF = "preflight-tui/diff"
+CHUNKS = "preflight-tui/chunks"
+FOLDERS = "preflight-tui/folders"
+
+EXTENSIONS = (PARAMS_SCHEMA, RUN_DATA, BATCH, PARENT, BYTES, DIFF, CHUNKS, FOLDERS)
+"""The extensions that the SDK offers. Each is active if the host lists it too."""
+
+OPTIONAL_METHODS = {"configure": RUN_DATA, "check_batch": BATCH, "apply_batch": BATCH}
+"""The extension that each optional method requires."""
 
 PROTOCOL_VERSION = 2
 MIN_PROTOCOL_VERSION = 2
@@ -12,11 +28,11 @@ LATER_VERSION = 3
 DEFAULT_LIMIT = 64 * 1024 * 1024
 """The maximum line size in bytes, also assumed for a peer that states no limit."""
 
-LEAST_LIMIT = 4096
+MIN_LIMIT = 4096
 """The lowest peer limit that is honoured, so that an error response always fits."""
 
 
-class Agreement:
+class Handshake:
     """The result of a successful handshake."""
 
     __slots__ = ("capabilities", "info", "peer_limit", "version")
@@ -30,7 +46,7 @@ class Agreement:
         self.peer_limit = peer_limit
 
 
-def agree(params: dict[str, object], ours: tuple[str, ...]) -> Agreement:
+def negotiate(params: dict[str, object], ours: tuple[str, ...]) -> Handshake:
     """Negotiate a session from the host's ``initialize`` params.
 
     Raises InvalidMessage: -32602 for malformed params, -32010 if there is no common version.
@@ -42,7 +58,7 @@ def agree(params: dict[str, object], ours: tuple[str, ...]) -> Agreement:
     names: list[object] = theirs if isinstance(theirs, list) else []  # pyright: ignore[reportUnknownVariableType]
     common = frozenset(ours).intersection(name for name in names if isinstance(name, str))
     info = TargetInfo.from_wire(target or {})  # pyright: ignore[reportUnknownArgumentType]
-    return Agreement(_version(params), common, info, _peer_limit(params))
+    return Handshake(_version(params), common, info, _peer_limit(params))
 
 
 def _version(params: dict[str, object]) -> int:
@@ -78,8 +94,24 @@ def _peer_limit(params: dict[str, object]) -> int:
     stated = params.get("max_message_bytes")
     if isinstance(stated, bool) or not isinstance(stated, int) or stated <= 0:
         return DEFAULT_LIMIT
-    return max(stated, LEAST_LIMIT)
+    return max(stated, MIN_LIMIT)
 
 
 def _short(value: object) -> str:
     return repr(value)[:80]
+
+
+def notification(method: str, params: dict[str, object]) -> bytes:
+    """Return a notification frame."""
+    return encode({"jsonrpc": "2.0", "method": method, "params": params})
+
+
+def result_frame(id_text: str, result: dict[str, object]) -> bytes:
+    """Return a result frame that echoes the id verbatim."""
+    return encode({"jsonrpc": "2.0", "id": Raw(id_text.encode()), "result": result})
+
+
+def error_frame(id_text: str, code: int, message: str) -> bytes:
+    """Return an error frame that echoes the id verbatim."""
+    error = {"code": code, "message": message}
+    return encode({"jsonrpc": "2.0", "id": Raw(id_text.encode()), "error": error})

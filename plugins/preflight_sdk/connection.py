@@ -1,12 +1,13 @@
-"""Send handle operations to the host, one at a time, with timeouts and cancellation."""
+"""Send frames and handle operations to the host, with timeouts and cancellation."""
 
 from __future__ import annotations
 
+import os
 from queue import SimpleQueue
-from threading import Lock
+from threading import Lock, Thread
 from time import monotonic
 
-from preflight_sdk.codec import Envelope, encode
+from preflight_sdk.codec import Envelope, Raw, encode
 from preflight_sdk.context import wait_on
 from preflight_sdk.errors import (
     OP_FAILED,
@@ -15,16 +16,45 @@ from preflight_sdk.errors import (
     HandleError,
     MessageTooLarge,
     OpTimeout,
+    too_large,
 )
-from preflight_sdk.frames import notification
+from preflight_sdk.protocol import CHUNKS, DEFAULT_LIMIT, PARENT, notification
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import Protocol
 
     from preflight_sdk.context import Context, Wakeup
+    from preflight_sdk.dispatch import Call
 
     Send = Callable[[str, bytes], None]
+
+    class Port(Protocol):
+        """A transport for handle operations: the wire, or an in-memory target.
+
+        ``limit`` is the maximum message size. With ``has_chunks``, a file may span messages.
+        """
+
+        has_chunks: bool
+        limit: int
+
+        def request(
+            self, method: str, params: dict[str, object], ctx: Context, timeout: float | None
+        ) -> dict[str, object]:
+            """Perform an operation and return its result."""
+            ...
+
+        def turn(self, ctx: Context, timeout: float | None) -> Turn:
+            """Reserve the connection for a sequence of operations."""
+            ...
+
+        def output(self, line: str, index: int | None) -> None:
+            """Show a line to the operator, attributed to item ``index`` or to the whole call."""
+            ...
+
+
+_MAX_POSTED_BYTES = 8 << 20
 
 GRACE_S = 2.0
 """Seconds that a timed-out operation gets to stop before the next one starts.
@@ -33,6 +63,92 @@ This is the protocol's grace period, capped at the operation's own timeout.
 """
 
 _MAX_ABANDONED = 4096
+
+
+class Writer:
+    """A thread-safe frame writer.
+
+    ``limit`` is the maximum frame size without the newline. ``on_broken`` is called once when the
+    host closes the pipe.
+    """
+
+    def __init__(self, fd: int, on_broken: Callable[[], None]) -> None:
+        self._fd = fd
+        self._on_broken = on_broken
+        self._lock = Lock()
+        self._broken = False
+        self._posting = Lock()
+        self._posted: SimpleQueue[bytes | SimpleQueue[None]] | None = None
+        self._posted_bytes = 0
+        self.limit = DEFAULT_LIMIT
+
+    def send(self, method: str, frame: bytes) -> None:
+        """Write a frame, blocking while the pipe is full.
+
+        Raises MessageTooLarge before writing anything, or Cancelled if the host is gone.
+        """
+        if len(frame) > self.limit:
+            raise MessageTooLarge(too_large(method, len(frame), self.limit))
+        try:
+            with self._lock:
+                if self._broken:
+                    raise BrokenPipeError
+                if len(frame) < 1 << 16:
+                    self._write(frame + b"\n")
+                else:
+                    self._write(frame)
+                    self._write(b"\n")
+        except OSError as exc:
+            first, self._broken = not self._broken, True
+            if first:
+                self._on_broken()
+            raise Cancelled("the host stopped reading") from exc
+
+    def post(self, frame: bytes) -> None:
+        """Queue a frame for a background thread, so that the reader never blocks.
+
+        Frames are dropped once 8 MiB are queued for a host that does not read.
+        """
+        with self._posting:
+            if self._posted is None:
+                self._posted = SimpleQueue()
+                Thread(target=self._write_posted, args=(self._posted,), daemon=True).start()
+            if self._posted_bytes + len(frame) > _MAX_POSTED_BYTES:
+                return
+            self._posted_bytes += len(frame)
+            self._posted.put(frame)
+
+    def drain(self, seconds: float) -> None:
+        """Wait up to ``seconds`` for the queued frames to be written."""
+        if self._posted is not None:
+            done: SimpleQueue[None] = SimpleQueue()
+            self._posted.put(done)
+            wait_on(done, seconds)
+
+    def _write_posted(self, posted: SimpleQueue[bytes | SimpleQueue[None]]) -> None:
+        while True:
+            frame = posted.get()
+            if isinstance(frame, SimpleQueue):
+                frame.put(None)
+                continue
+            try:
+                self.send("error", frame)
+            except (Cancelled, MessageTooLarge):
+                continue  # the host is gone, or the id is too long to echo
+            finally:
+                with self._posting:
+                    self._posted_bytes -= len(frame)
+
+    def _write(self, data: bytes) -> None:
+        view = memoryview(data)
+        while view:
+            view = view[os.write(self._fd, view) :]
+
+    def close_in_child(self) -> None:
+        """Close the connection in a forked child."""
+        self._broken = True
+        self._lock = Lock()
+        os.close(self._fd)
 
 
 class _Pending:
@@ -224,3 +340,33 @@ def _failure(error: object) -> HandleError:
     if code == TOO_LARGE:
         return MessageTooLarge(message)
     return HandleError(message, code if isinstance(code, int) else OP_FAILED)
+
+
+class WirePort:
+    """A port that sends operations to the host, tagged with their parent call."""
+
+    def __init__(self, ops: Ops, writer: Writer, call: Call) -> None:
+        self._ops = ops
+        self._writer = writer
+        self._tag: dict[str, object] = {}
+        if call.ctx.has_capability(PARENT):
+            self._tag["parent"] = Raw(call.id_text.encode())
+        self.has_chunks = call.ctx.has_capability(CHUNKS)
+        self.limit = writer.limit
+
+    def request(
+        self, method: str, params: dict[str, object], ctx: Context, timeout: float | None
+    ) -> dict[str, object]:
+        """Perform an operation and return its result."""
+        return self._ops.request(method, {**params, **self._tag}, ctx, timeout)
+
+    def turn(self, ctx: Context, timeout: float | None) -> Turn:
+        """Reserve the connection for a sequence of operations."""
+        return self._ops.turn(ctx, timeout, self._tag)
+
+    def output(self, line: str, index: int | None) -> None:
+        """Send an ``output`` notification."""
+        params: dict[str, object] = {"line": line, **self._tag}
+        if index is not None:
+            params["index"] = index
+        self._writer.send("output", notification("output", params))
