@@ -30,11 +30,11 @@ def test_info_shows_params_as_a_table(project: Path) -> None:
     table = [re.split(r"  +", line) for line in shown.out.partition("\n\n")[2].splitlines()]
     assert table == [
         ["PARAMS", "TYPE", "REQUIRED", "DEFAULT", "CONSTRAINT", "DESCRIPTION"],
-        ["seconds", "number", "no", "30", "0 to 3600", "how long it takes"],
+        ["seconds", "number", "no", "30", "0 to 3600", "the duration"],
         [
             *("mode", "string", "no", '"polite"'),
             'one of "polite", "late", "stubborn"',
-            "how it takes the news of a cancel",
+            "the reaction to a cancel",
         ],
     ]
 

@@ -142,7 +142,7 @@ def test_failed_transfer_is_reported_and_cleaned_up(sync):
         "ExtractToDirectory", RunResult(stderr=f"{message}\r\n", exit_code=1)
     )
     outcome = sync.harness.apply(sync.args)
-    assert outcome.error == f"the finish failed on the target: {message}"
+    assert outcome.error == f"moving the files into place failed on the target: {message}"
     assert contents(sync.dest) == before
 
 
@@ -163,7 +163,7 @@ def test_rejects_names_that_differ_only_in_case(sync):
 @pytest.mark.parametrize("dest", ["/srv/media", "media", "C:media", "C:\\", "C:\\x\\..", "C:\\a?b"])
 def test_rejects_a_dest_that_is_not_below_a_drive(sync, dest):
     outcome = sync.harness.check({**sync.args, "dest": dest})
-    assert "dest must be a path below a drive, such as C:/media" in outcome.error
+    assert "dest must be below a drive, such as C:/media" in outcome.error
     assert outcome.ops == []
 
 

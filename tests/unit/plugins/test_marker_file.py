@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight_sdk import CheckResult, RunResult, TargetInfo
+from preflight_sdk import CheckResult, InvalidParams, RunResult, TargetInfo
 from preflight_sdk.testing import FakeTarget, Harness, load
 
 PLUGIN = load(Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-marker_file")
@@ -42,17 +42,17 @@ def test_other_content_needs_change_and_empty_is_the_default() -> None:
     ("args", "expected"),
     [
         ({}, "path is required"),
-        ({"path": 7}, "path is required"),
+        ({"path": 7}, "path must be text, not 7"),
         ({"path": "etc/x"}, "path must be absolute, not 'etc/x'"),
         ({"path": "/x\0"}, "path must be absolute"),
-        ({"path": "/x", "content": 7}, "content must be text, not int"),
+        ({"path": "/x", "content": 7}, "content must be text, not 7"),
         ({"path": "/x", "mode": "0644"}, "unknown params: mode"),
     ],
 )
 def test_reports_invalid_params(args: dict[str, object], expected: str) -> None:
     for outcome in (harness().check(args), harness().apply(args)):
         assert expected in outcome.error
-        assert outcome.result is not None
+        assert isinstance(outcome.exception, InvalidParams)
         assert outcome.ops == []
 
 

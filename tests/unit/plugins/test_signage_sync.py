@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight_sdk import CheckResult, RunResult
+from preflight_sdk import CheckResult, InvalidParams, RunResult
 from preflight_sdk.testing import FakeTarget, Harness, Op, load
 from tests.support.waiting import TIMEOUT_S
 
@@ -143,7 +143,7 @@ def test_sync_converges(sync: SyncSetup) -> None:
     again = sync.harness.check(sync.args)
     assert not again.needs_change
     assert again.result is not None
-    assert again.result.message == "0 to send, 0 to remove, 5 as wanted"
+    assert again.result.message == "0 to send, 0 to remove, 5 unchanged"
     assert not list(Path.cwd().glob("hacked"))
     assert (sync.dest / "menu.txt").stat().st_mtime > time.time() - 1000
 
@@ -264,7 +264,7 @@ def test_archive_that_cannot_be_unpacked_changes_nothing(tmp_path: Path) -> None
     tar.write_text("#!/bin/sh\necho no room >&2\nexit 2\n")
     tar.chmod(0o755)
     outcome = sync.harness.apply(sync.args)
-    assert outcome.error == "the finish failed on the target: no room"
+    assert outcome.error == "moving the files into place failed on the target: no room"
     assert sync.dest_files() == before
 
 
@@ -306,7 +306,7 @@ def test_failed_transfer_is_reported_and_leaves_nothing(sync: SyncSetup) -> None
 
     sync.harness.target.on_run("trap 'exit 143'", full)
     outcome = sync.harness.apply(sync.args)
-    assert outcome.error == "the finish failed on the target: disk full"
+    assert outcome.error == "moving the files into place failed on the target: disk full"
     assert not (sync.dest / STAGING).exists()
     assert sync.dest_files()["menu.txt"] == b"old"
 
@@ -323,15 +323,15 @@ def test_large_folder_sends_its_last_script_as_a_file(sync: SyncSetup) -> None:
 @pytest.mark.parametrize(
     ("change", "expected"),
     [
-        ({"source": None}, "source is required"),
-        ({"dest": ""}, "dest is required"),
-        ({"dest": 7}, "dest is required"),
+        ({"source": None}, "source must be text, not None"),
+        ({"dest": ""}, "dest must have at least 1 characters"),
+        ({"dest": 7}, "dest must be text, not 7"),
         ({"source": "/no/such"}, "source '/no/such' is not a folder on this controller"),
         ({"source": "none"}, f"source '{Path.cwd()}/none' is not a folder on this controller"),
         ({"dest": "relative"}, "dest must be an absolute path below /, not 'relative'"),
         ({"dest": "/"}, "dest must be an absolute path below /"),
         ({"dest": "//x/.."}, "dest must be an absolute path below /"),
-        ({"extra": 1}, "unknown params: extra; signage_sync has source and dest"),
+        ({"extra": 1}, "unknown params: extra; valid params: source, dest"),
     ],
 )
 def test_invalid_params_run_nothing(
@@ -340,7 +340,7 @@ def test_invalid_params_run_nothing(
     args = {**sync.args, **change}
     for outcome in (sync.harness.check(args), sync.harness.apply(args)):
         assert expected in outcome.error
-        assert outcome.result is not None
+        assert isinstance(outcome.exception, InvalidParams)
         assert outcome.ops == []
 
 

@@ -134,7 +134,7 @@ def test_signage_sync_works_over_the_wire(tmp_path: Path, plugin_env: dict[str, 
         host.request(2, "apply", {"args": {"source": str(source), "dest": str(dest)}})
         while "method" in (frame := host.frame()):
             serve_operation(host, frame)
-    assert frame["result"] == {"message": "1 to send, 0 to remove, 0 as wanted"}
+    assert frame["result"] == {"message": "1 to send, 0 to remove, 0 unchanged"}
     assert [(path.name, path.read_bytes()) for path in dest.iterdir()] == [("menu.txt", b"new")]
 
 
