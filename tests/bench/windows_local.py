@@ -13,7 +13,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.support.scripted import script
 from tests.support.wine import windows_path, wine_prefix
 
 TASKS = 100

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError, TargetError
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.support.scripted import script
 from tests.support.windows.machine import literal
 from tests.support.windows.targets import shares_powershell
 

@@ -85,7 +85,7 @@ async def test_removes_a_product_with_its_quiet_uninstall_command(bench, machine
 
 @pytest.mark.parametrize("second_exit_code", [0, 3010])
 async def test_installer_that_installs_nothing_fails(bench, machine, monkeypatch, second_exit_code):
-    monkeypatch.setattr("preflight.modules.windows.installers.VERIFY_TIMEOUT_S", 0)
+    monkeypatch.setattr("preflight.modules.windows.support.installers.VERIFY_TIMEOUT_S", 0)
     machine.write(r"C:\a.msi")
     codes = iter([0, second_exit_code])
     bench.target.program = lambda _: ExecResult(exit_code=next(codes))
@@ -136,7 +136,7 @@ async def test_guid_does_not_imply_msi(bench, machine, values, args, line):
 
 
 async def test_product_unknown_to_msiexec_is_not_reported_as_removed(bench, machine, monkeypatch):
-    monkeypatch.setattr("preflight.modules.windows.installers.VERIFY_TIMEOUT_S", 0)
+    monkeypatch.setattr("preflight.modules.windows.support.installers.VERIFY_TIMEOUT_S", 0)
     machine["registry"] = {rf"{UNINSTALL}\{GUID}": MSI}
     bench.target.program = lambda _: ExecResult(exit_code=1605)
     with pytest.raises(ModuleError, match="expected absent"):

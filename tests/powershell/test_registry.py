@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from preflight.errors import ModuleError, TargetError
-from preflight.modules.windows import scripted
+from preflight.modules.windows.support import scripted
 from tests.support.waiting import eventually
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.scripts import assert_responds, script

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from preflight.modules.windows import scripted
+from preflight.modules.windows.support import scripted
 from tests.support.windows.scripts import script
 from tests.support.windows.targets import shares_powershell
 

@@ -1,6 +1,6 @@
 """Module scripts against Wine's registry, file system and ACLs, without any stand-in."""
 
-from preflight.modules.windows.installers import remember_restart
+from preflight.modules.windows.support.installers import remember_restart
 from tests.support.windows.modules import module_bench
 from tests.support.wine import wine_prefix
 

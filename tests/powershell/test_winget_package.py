@@ -58,7 +58,7 @@ async def test_winget_is_a_prerequisite(bench):
 
 
 async def test_refused_downgrade_fails(bench, machine, monkeypatch):
-    monkeypatch.setattr("preflight.modules.windows.installers.VERIFY_TIMEOUT_S", 0)
+    monkeypatch.setattr("preflight.modules.windows.support.installers.VERIFY_TIMEOUT_S", 0)
     install_winget(machine, {"A.B": "3"})
     bench.target.program = lambda _: ExecResult(exit_code=0x8A15002B)
     with pytest.raises(ModuleError, match=r"A\.B is 3, expected 2"):

@@ -10,7 +10,7 @@ from preflight.modules.archive import ArchiveModule, ArchiveParams
 from preflight.modules.support.params import bind
 from preflight.modules.support.transfer.folders import batches
 from preflight.modules.windows.file import reject_permissions
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.support.scripted import script
 
 
 class WindowsArchive(ArchiveModule):

@@ -12,9 +12,9 @@ from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.inspection import ANY, PathState
 from preflight.modules.support.params import invalid
 from preflight.modules.support.script_output import expect
-from preflight.modules.windows.accounts import GROUP_SIDS, SYSTEM_SID
-from preflight.modules.windows.programs import run_program
-from preflight.modules.windows.scripted import run_check
+from preflight.modules.windows.support.accounts import GROUP_SIDS, SYSTEM_SID
+from preflight.modules.windows.support.programs import run_program
+from preflight.modules.windows.support.scripted import run_check
 from preflight.modules.windows.target_files import inspect_file
 
 _SYSTEM_AND_ADMINISTRATORS = (SYSTEM_SID, GROUP_SIDS["administrators"])

@@ -9,7 +9,7 @@ from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 _WINLOGON = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Winlogon"
 

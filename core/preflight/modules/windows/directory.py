@@ -10,9 +10,9 @@ from preflight.interfaces.resources import path_resource
 from preflight.modules.directory import DirectoryParams, bind_directory
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import invalid, is_windows_path
-from preflight.modules.windows.access import diff_access, grants
 from preflight.modules.windows.file import reject_permissions
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.access import diff_access, grants
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 
 class DirectoryState(msgspec.Struct, frozen=True, kw_only=True):

@@ -20,8 +20,8 @@ from preflight.modules.windows.registry import (
     key_resource,
     query,
 )
-from preflight.modules.windows.registry_data import ValueData
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.registry_data import ValueData
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 _KEYS = {
     "machine": (

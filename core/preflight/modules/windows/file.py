@@ -11,8 +11,8 @@ from preflight.modules.support.content import put_content
 from preflight.modules.support.inspection import PathState
 from preflight.modules.support.params import invalid, unsupported_on_windows
 from preflight.modules.support.validator import expect_valid
-from preflight.modules.windows.access import diff_access, grants
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.support.access import diff_access, grants
+from preflight.modules.windows.support.scripted import script
 from preflight.modules.windows.target_files import inspect_file
 
 

@@ -14,7 +14,7 @@ from preflight.events import Change
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 _Port = Annotated[int, Meta(ge=0, le=65535, description="a port from 0 to 65535")]
 _Program = Annotated[str, Meta(pattern=r"[\\/]|^System$", description="a full path")]

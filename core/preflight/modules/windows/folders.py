@@ -11,7 +11,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.folders import Commit, batches
 from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree
-from preflight.modules.windows.scripted import run_check, script
+from preflight.modules.windows.support.scripted import run_check, script
 
 _KINDS: dict[str, Kind] = {"f": "file", "d": "directory", "l": "link"}
 

@@ -9,8 +9,8 @@ from preflight.interfaces.module import Args
 from preflight.modules.group import GroupParams
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, unsupported_on_windows
-from preflight.modules.windows.accounts import group_identity
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.accounts import group_identity
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 
 class Group(msgspec.Struct, frozen=True, kw_only=True):

@@ -8,7 +8,7 @@ from preflight.interfaces.module import Args
 from preflight.modules.hostname import HostnameParams
 from preflight.modules.support.base import REBOOT_NOTE, Diff, changed
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 _MAX_NETBIOS_CHARS = 15
 

@@ -18,9 +18,9 @@ from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.content import content_at, put_content
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.windows.installers import InstallerModule
-from preflight.modules.windows.programs import run_program
-from preflight.modules.windows.scripted import ON_WINDOWS, run_check, script
+from preflight.modules.windows.support.installers import InstallerModule
+from preflight.modules.windows.support.programs import run_program
+from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check, script
 
 _ON_TARGET = re.compile(r"[A-Za-z]:[\\/]|\\\\|%")
 _GUID = re.compile(r"\{[0-9A-Fa-f-]{36}\}")

@@ -14,7 +14,7 @@ from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 _GUID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 _BALANCED = "381b4222-f694-41f0-9685-ff5bb260df2e"

@@ -8,7 +8,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.modules.powershell import PowershellModule, PowershellParams, env_of
 from preflight.modules.support.params import as_text
-from preflight.modules.windows.programs import path_exists, run_isolated
+from preflight.modules.windows.support.programs import path_exists, run_isolated
 
 
 class WindowsPowershell(PowershellModule):

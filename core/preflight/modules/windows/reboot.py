@@ -12,7 +12,7 @@ from preflight.events import Change
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
 from preflight.modules.reboot import RebootParams, wait_for_boot
 from preflight.modules.support.params import bind
-from preflight.modules.windows.scripted import run_check, script
+from preflight.modules.windows.support.scripted import run_check, script
 
 _PROBE_S = 240.0  # a probe logs in and starts PowerShell, which can take minutes after a boot
 _DRIFT_S = 10  # setting the clock shifts the reported boot time slightly

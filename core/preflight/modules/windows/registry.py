@@ -16,8 +16,14 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import Scalar, bind, invalid
-from preflight.modules.windows.registry_data import KINDS, Kind, ValueData, parse_data, parse_number
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.registry_data import (
+    KINDS,
+    Kind,
+    ValueData,
+    parse_data,
+    parse_number,
+)
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 _HIVES = {
     "HKLM": "HKEY_LOCAL_MACHINE",

@@ -13,8 +13,8 @@ from preflight.interfaces.module import TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind
-from preflight.modules.windows.programs import run_as_system
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule, script
+from preflight.modules.windows.support.programs import run_as_system
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule, script
 
 _Scope = Literal["current_user", "all_users", "provisioned", "both"]
 _OPTIONS = ("-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File")

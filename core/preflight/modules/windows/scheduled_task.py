@@ -13,16 +13,16 @@ from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.windows.accounts import SERVICE_SIDS, USERS_SID, builtin_name
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
-from preflight.modules.windows.task_times import (
+from preflight.modules.windows.support.accounts import SERVICE_SIDS, USERS_SID, builtin_name
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.task_times import (
     WEEKDAYS,
     Weekday,
     duration_seconds,
     iso_duration,
     parse_start,
 )
-from preflight.modules.windows.task_xml import Task, read_task, write_task
+from preflight.modules.windows.support.task_xml import Task, read_task, write_task
 
 _BUILTIN_SIDS = {**SERVICE_SIDS, "users": USERS_SID}
 _LOGON_TYPES = {"S4U": 2, "InteractiveToken": 3, "Group": 4}

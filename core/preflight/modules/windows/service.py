@@ -12,8 +12,8 @@ from preflight.interfaces.module import Args
 from preflight.modules.service import ServiceParams
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid, unsupported_on_windows
-from preflight.modules.windows.accounts import builtin_name
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.accounts import builtin_name
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 _STARTUP = {"automatic": "Automatic", "manual": "Manual", "disabled": "Disabled"}
 # A pending transition counts as the status that it leads to.

@@ -6,7 +6,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.modules.shell import ShellModule, ShellParams
 from preflight.modules.support.params import as_text
-from preflight.modules.windows.programs import path_exists, run_program
+from preflight.modules.windows.support.programs import path_exists, run_program
 
 
 class WindowsShell(ShellModule):

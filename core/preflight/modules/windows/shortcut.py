@@ -14,7 +14,7 @@ from preflight.interfaces.resources import path_resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 
 class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

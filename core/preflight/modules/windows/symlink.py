@@ -11,7 +11,7 @@ from preflight.modules.support.base import Diff
 from preflight.modules.support.params import bind
 from preflight.modules.symlink import SymlinkParams, diff_link
 from preflight.modules.windows.file import reject_permissions
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 
 class _Link(msgspec.Struct, frozen=True, kw_only=True):

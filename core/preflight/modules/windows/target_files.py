@@ -13,9 +13,9 @@ from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.modules.support.params import Access
 from preflight.modules.support.transfer.digests import remember_digest
 from preflight.modules.support.transfer.http import Request, Response
-from preflight.modules.windows.access import grants
-from preflight.modules.windows.programs import run_program
-from preflight.modules.windows.scripted import run_check, script
+from preflight.modules.windows.support.access import grants
+from preflight.modules.windows.support.programs import run_program
+from preflight.modules.windows.support.scripted import run_check, script
 
 
 class _Inspection(msgspec.Struct, frozen=True, kw_only=True):

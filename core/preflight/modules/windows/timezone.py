@@ -7,7 +7,7 @@ import msgspec
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.timezone import TimezoneParams
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 
 class Zones(msgspec.Struct, frozen=True, kw_only=True):

@@ -10,8 +10,8 @@ from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import unsupported_on_windows
 from preflight.modules.user import UserParams, bind_user
-from preflight.modules.windows.accounts import GROUP_SIDS, USERS_SID, group_identity
-from preflight.modules.windows.scripted import ScriptedModule
+from preflight.modules.windows.support.accounts import GROUP_SIDS, USERS_SID, group_identity
+from preflight.modules.windows.support.scripted import ScriptedModule
 
 _GROUP_NAMES = {sid: name.title() for name, sid in GROUP_SIDS.items()}
 _POSIX_ONLY = ("password_hash", "home", "shell", "uid", "system")

@@ -12,7 +12,7 @@ from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
 from preflight.modules.support.params import as_text
 from preflight.modules.wait import WaitParams, bind_wait, describe_condition, parse_address
-from preflight.modules.windows.scripted import run_check
+from preflight.modules.windows.support.scripted import run_check
 from preflight.project.settings import parse_duration
 
 LAST_ATTEMPT_S = 3.0

@@ -12,8 +12,8 @@ from preflight.interfaces.module import TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind
-from preflight.modules.windows.programs import run_as_system
-from preflight.modules.windows.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.programs import run_as_system
+from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 # A pending change counts as done, since only the restart is missing.
 _ENABLED = ("Enabled", "EnablePending")

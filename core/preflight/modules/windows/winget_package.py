@@ -13,9 +13,13 @@ from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import Scalar, as_text, bind
-from preflight.modules.windows.installers import InstallerModule, remember_restart, version_parts
-from preflight.modules.windows.programs import run_program
-from preflight.modules.windows.scripted import ON_WINDOWS, run_check
+from preflight.modules.windows.support.installers import (
+    InstallerModule,
+    remember_restart,
+    version_parts,
+)
+from preflight.modules.windows.support.programs import run_program
+from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check
 
 # Success, already installed, and no applicable update.
 _SUCCESS = (0, 0x8A150061, 0x8A15002B)

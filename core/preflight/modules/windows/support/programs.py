@@ -11,9 +11,9 @@ import msgspec
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.windows.accounts import SYSTEM_SID
-from preflight.modules.windows.scripted import run_check, script
-from preflight.modules.windows.task_xml import Task, write_task
+from preflight.modules.windows.support.accounts import SYSTEM_SID
+from preflight.modules.windows.support.scripted import run_check, script
+from preflight.modules.windows.support.task_xml import Task, write_task
 
 
 async def run_program(

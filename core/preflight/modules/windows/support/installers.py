@@ -12,7 +12,7 @@ from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.windows.scripted import script
+from preflight.modules.windows.support.scripted import script
 
 P = TypeVar("P")
 S = TypeVar("S")
