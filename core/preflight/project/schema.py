@@ -7,9 +7,9 @@ produces the full list when the data is invalid.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
+from typing import TYPE_CHECKING, NamedTuple, NoReturn, TypeVar, cast
 
 import msgspec
 
@@ -64,7 +64,8 @@ def violations(
     """Return all reasons why ``data`` is not a valid ``kind``.
 
     Quoted numbers and booleans are accepted. With ``templates``, a single placeholder matches any
-    type. ``extra_keys`` are also considered as suggestions for an unknown key.
+    type, and a rule of the struct that needs a rendered value is skipped. ``extra_keys`` are also
+    considered as suggestions for an unknown key.
     """
     try:
         convert(data, kind)
@@ -73,12 +74,40 @@ def violations(
     else:
         return []
     errors = _schema_errors(data, schema_of(kind))
-    if not errors:
-        return [Violation((), message[0].lower() + message[1:])]  # a cross-field rule failed
+    if not errors:  # a rule in __post_init__ failed
+        if templates and has_template(data) and _needs_rendering(as_dict(data), kind):
+            return []
+        return [Violation((), message[0].lower() + message[1:])]
     explained = [
         violation for error in errors for violation in _explain(error, tuple(extra_keys), templates)
     ]
     return sorted(explained, key=lambda violation: [str(step) for step in violation.path])
+
+
+class _Unrendered:
+    """Replaces a templated value. Any use but a test for ``None`` raises ``TypeError``."""
+
+    def _refuse(self, *_: object) -> NoReturn:
+        raise TypeError("the value is not rendered yet")
+
+    __bool__ = __eq__ = __format__ = __getattr__ = __hash__ = __str__ = _refuse
+
+
+def _needs_rendering(data: Mapping[str, object], kind: type) -> bool:
+    """Return whether the rules of a struct read a templated value before they fail."""
+    try:
+        kind(
+            **{
+                field.name: _Unrendered() if has_template(value) else convert(value, field.type)
+                for field in msgspec.structs.fields(kind)
+                if (value := data.get(field.encode_name)) is not None
+            }
+        )
+    except TypeError:
+        return True
+    except (ValueError, msgspec.ValidationError):
+        return False
+    return True
 
 
 def schema_of(kind: type) -> dict[str, object]:

@@ -6,6 +6,7 @@ import msgspec
 import pytest
 from msgspec import Meta
 
+from preflight.modules import PARAMS
 from preflight.project.schema import violations
 
 
@@ -79,3 +80,22 @@ def test_templated_string_is_not_checked_before_rendering() -> None:
     assert violations(late, Whole, templates=True) == []
     assert len(violations(late, Whole, templates=False)) == 2
     assert len(violations({"groups": "{{ vars.a }}x"}, Whole, templates=True)) == 1
+
+
+@pytest.mark.parametrize(
+    ("module", "params", "error"),
+    [
+        ("download", {"url": "{{ base }}/a", "dest": "/a"}, ""),
+        ("download", {"url": "secret:link", "dest": "/a"}, ""),
+        ("download", {"url": "http://a:{{ port }}/", "dest": "/a"}, ""),
+        ("sync", {"src": "a", "dest": "{{ root }}/films", "delete": True}, ""),
+        ("file_line", {"path": "/a", "marker": "{{ marker }}", "block": "a"}, ""),
+        ("file", {"dest": "/a", "validate": ["visudo", "{{ argument }}"]}, ""),
+        ("file", {"dest": "{{ a }}", "src": "{{ b }}", "content": "c"}, "mutually exclusive"),
+        ("download", {"url": "http://a/", "dest": "/a/", "owner": "{{ who }}"}, "names a folder"),
+    ],
+)
+def test_only_rules_that_read_a_template_wait_for_it(module, params, error):
+    found = "".join(found.message for found in violations(params, PARAMS[module], templates=True))
+    assert error in found
+    assert bool(found) == bool(error)
