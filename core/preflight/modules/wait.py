@@ -1,4 +1,15 @@
-"""The ``wait`` module: poll on the target for an open port, a file or a running service."""
+"""Waits for a port, a file or a service.
+
+```yaml
+- name: Wait for the web server
+  wait: {condition: port_open, target: "8080", timeout: 30s}
+```
+
+## On Windows
+
+Each attempt is one round trip, so other tasks can run between attempts. The last attempt starts at
+`timeout` and may take 3 s.
+"""
 
 from __future__ import annotations
 
@@ -79,22 +90,21 @@ exit 0
 
 
 class WaitParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The condition to wait for.
-
-    ``target`` is a path, a service name, ``host:port``, ``[address]:port`` or a local port.
-    """
-
     condition: Literal["port_open", "file_exists", "service_running"]
+    """What to wait for."""
     target: Scalar
+    """The port (`host:port`, `[address]:port`, or only the number for the target itself), the path
+    or the service."""
     timeout: Duration = "5m"
+    """The maximum time to wait."""
     interval: Duration = "1s"
+    """The time between attempts."""
 
 
 class WaitModule:
     """Polls inside one script on the target, which avoids a round trip per attempt."""
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Test the condition once, without waiting."""
         params = bind_wait(args)
         script = _probe_script(params) + f"met && exit 0\nexit {_NOT_YET}\n"
         if await _run_probe(script, params, ctx):
@@ -104,7 +114,6 @@ class WaitModule:
         )
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
-        """Wait for the condition, or raise with ``Reason.TIMEOUT``."""
         params = bind_wait(args)
         timeout = math.ceil(parse_duration(params.timeout) * 100)
         interval = math.ceil(parse_duration(params.interval) * 100)
@@ -175,4 +184,6 @@ BUILTIN = Builtin(
     ByRuntime(WaitModule(), "wait"),
     Requirements(runtimes=EVERYWHERE),
     validate=bind_wait,
+    category="checks",
+    ansible={"wait_for": "{condition: port_open, target: 8080}"},
 )

@@ -9,6 +9,7 @@ from pathlib import PureWindowsPath
 from typing import NamedTuple, cast
 
 from preflight.interfaces.module import Args
+from preflight.project.nested import as_dict, as_list
 
 _USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
 _POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
@@ -35,6 +36,17 @@ def in_protected_folder(param: str) -> Elevation:
         "or the public desktop",
         lambda args: _is_protected(args.get(param)),
     )
+
+
+def unless_all_scopes_are(scope: str) -> Elevation:
+    """Return the rule for a module whose ``packages`` each have a ``scope``."""
+
+    def applies(args: Args) -> bool:
+        packages = args.get("packages")
+        entries = as_list(packages) if isinstance(packages, list) else [packages]
+        return any(as_dict(entry).get("scope") != scope for entry in entries)
+
+    return Elevation(f"unless each `scope` is `{scope}`", applies)
 
 
 def needs_elevation(module: str, args: Args) -> bool:

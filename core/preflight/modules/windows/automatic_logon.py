@@ -1,4 +1,13 @@
-"""The ``automatic_logon`` module: sign an account in when Windows starts."""
+"""Signs an account in when Windows starts.
+
+The password is stored as an LSA secret, which only administrators can read. A clear-text
+`DefaultPassword` and an `AutoLogonCount`, which would end the automatic logon later, are removed.
+
+```yaml
+- name: Sign the kiosk in
+  automatic_logon: {username: kiosk, password: "{{ vars.kiosk_password }}"}
+```
+"""
 
 from __future__ import annotations
 
@@ -8,6 +17,9 @@ from preflight.events import Change
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    ALWAYS,
+)
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
@@ -15,12 +27,14 @@ _WINLOGON = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Winlogon"
 
 
 class AutomaticLogonParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``automatic_logon``. A ``domain`` of ``.`` means a local account."""
-
     username: str = ""
+    """The account; required unless `enabled` is `false`."""
     password: Scalar = ""
+    """Its password, which this module neither sets nor tests."""
     domain: str = "."
+    """Its domain, or `.` for a local account."""
     enabled: bool = True
+    """`false` turns the automatic logon off and removes the stored password."""
 
 
 class DesiredLogon(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,4 +98,12 @@ _MODULE = ScriptedModule(
     title=lambda _: "the automatic logon",
     resource=lambda _logon, _state: ("registry", "HKEY_LOCAL_MACHINE", *_WINLOGON.split("\\")),
 )
-BUILTIN = Builtin(AutomaticLogonParams, _MODULE, ON_WINDOWS, bind_automatic_logon)
+BUILTIN = Builtin(
+    AutomaticLogonParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_automatic_logon,
+    category="accounts",
+    elevation=ALWAYS,
+    ansible={"auto_logon": "{username: kiosk, password: PASSWORD}"},
+)

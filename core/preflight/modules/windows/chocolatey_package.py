@@ -1,4 +1,13 @@
-"""The ``chocolatey_package`` module: install and remove packages with Chocolatey."""
+"""Installs and removes programs with Chocolatey.
+
+Chocolatey must be installed, for example from its MSI with [package](package.md).
+
+```yaml
+- name: Player
+  chocolatey_package:
+    packages: [{id: vlc, version: "3.0.21"}]
+```
+"""
 
 from __future__ import annotations
 
@@ -12,6 +21,9 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    ALWAYS,
+)
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.installers import (
     InstallerModule,
@@ -29,21 +41,24 @@ _Id = Annotated[str, Meta(pattern=r"^\w[\w.-]*$", description="a package ID such
 
 
 class ChocolateyPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A package. Without ``version``, any version is accepted. ``args`` are passed to choco."""
-
     id: _Id
+    """The package, such as `vlc`."""
     version: Scalar | None = None
+    """The exact version, in quotes, to upgrade or downgrade to. By default any installed version is
+    accepted."""
     source: str | None = None
+    """The name or URL of a feed, or a folder on the target."""
     args: list[Scalar] = []
+    """Further arguments for choco, such as `[--params, /NoDesktopIcon]`."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the package."""
 
 
 class ChocolateyPackageParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
-    """The params of ``chocolatey_package``. The packages are processed in order."""
-
     packages: list[ChocolateyPackage]
+    """The packages, which are processed in order."""
 
 
 class _ChocolateyState(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,7 +70,6 @@ class ChocolateyPackageModule(InstallerModule[ChocolateyPackage, _ChocolateyStat
     """Runs ``choco install``, ``choco upgrade`` and ``choco uninstall``."""
 
     def bind(self, args: Args) -> list[ChocolateyPackage]:
-        """Validate the params."""
         packages = bind(args, ChocolateyPackageParams).packages
         for package in packages:
             name = package.id.lower()
@@ -74,7 +88,6 @@ class ChocolateyPackageModule(InstallerModule[ChocolateyPackage, _ChocolateyStat
         return state
 
     def compare(self, package: ChocolateyPackage, state: _ChocolateyState) -> list[Change]:
-        """Return the change that the package needs."""
         before = state.versions.get(package.id.lower())
         if package.ensure == "absent":
             return changed(package.id, before, None)
@@ -88,7 +101,6 @@ class ChocolateyPackageModule(InstallerModule[ChocolateyPackage, _ChocolateyStat
     async def run_installer(
         self, package: ChocolateyPackage, state: _ChocolateyState, ctx: TaskContext
     ) -> bool:
-        """Run choco, and return whether the change needs a restart."""
         result = await run_program(state.choco, _arguments(package), ctx)
         code = result.exit_code
         if code in (*_SUCCESS, *_RESTART):
@@ -115,4 +127,12 @@ def _arguments(package: ChocolateyPackage) -> list[str]:
 
 
 _MODULE = ChocolateyPackageModule()
-BUILTIN = Builtin(ChocolateyPackageParams, _MODULE, ON_WINDOWS, _MODULE.bind)
+BUILTIN = Builtin(
+    ChocolateyPackageParams,
+    _MODULE,
+    ON_WINDOWS,
+    _MODULE.bind,
+    category="software",
+    elevation=ALWAYS,
+    ansible={"chocolatey": "{packages: [{id: vlc}]}"},
+)

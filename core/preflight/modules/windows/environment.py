@@ -1,4 +1,16 @@
-"""The ``environment`` module: set a persistent variable for the machine or an account."""
+r"""Sets an environment variable.
+
+Programs that start afterwards see it.
+
+A reference to the variable itself is never stored, because Windows would lose the old value.
+`%Path%;C:\Exhibit` adds that entry to `Path`. Other self-references are refused, as is any in a
+user's variable other than `Path`.
+
+```yaml
+- name: Find the player
+  environment: {name: Path, add: 'C:\Exhibit\bin'}
+```
+"""
 
 from __future__ import annotations
 
@@ -11,7 +23,11 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    Elevation,
+)
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.registry import (
     DesiredKey,
     DesiredValue,
@@ -34,15 +50,21 @@ _MAX_CHARS = 32766
 
 
 class EnvironmentParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``environment``. ``scope: user`` means the account that runs the task."""
-
     name: Annotated[str, Meta(pattern=r"^[^=\x00]+$", description="the name of a variable")]
+    """The variable."""
     value: Scalar | None = None
+    """Its value; `%NAME%` in it is expanded by Windows."""
     add: str | list[str] = []
+    """Instead of `value`: entries to add to a list such as `Path`. Case, quotes and a final
+    backslash are ignored when comparing; variables are not expanded."""
     remove: str | list[str] = []
+    """Entries to remove from such a list."""
     position: Literal["first", "last"] = "last"
+    """Where new entries go. Existing entries do not move."""
     scope: Literal["machine", "user"] = "machine"
+    """`user` means the account that runs the task."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the variable."""
 
 
 class ListEdit(msgspec.Struct, frozen=True, kw_only=True):
@@ -53,7 +75,6 @@ class ListEdit(msgspec.Struct, frozen=True, kw_only=True):
     remove: list[str] = []
 
     def apply(self, text: str) -> str:
-        """Return the edited list. Existing entries keep their position and spelling."""
         unwanted = set(map(_normalize, self.remove))
         kept = [entry for entry in text.split(";") if _normalize(entry) not in unwanted]
         prepend = _missing(self.prepend, kept)
@@ -160,6 +181,12 @@ def _diff(variable: DesiredVariable, state: KeyState) -> Diff:
     return diff(msgspec.structs.replace(variable.key, values=values), state)
 
 
+def _trial(machine: Machine) -> Trial:
+    """A variable of the login account."""
+    variable = {"name": machine.name, "scope": "user"}
+    return ensure_trial("environment", variable, {"value": "1"}, {"value": "2"})
+
+
 _MODULE = ScriptedModule(
     "registry",
     bind=bind_environment,
@@ -169,4 +196,16 @@ _MODULE = ScriptedModule(
     title=lambda variable: f"{variable.key.path} [{variable.name}]",
     resource=lambda variable, state: key_resource(variable.key, state),
 )
-BUILTIN = Builtin(EnvironmentParams, _MODULE, ON_WINDOWS, bind_environment)
+BUILTIN = Builtin(
+    EnvironmentParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_environment,
+    category="system",
+    elevation=Elevation("unless `scope` is `user`", lambda args: args.get("scope") != "user"),
+    ansible={
+        "win_environment": "{name: EXHIBIT, value: lobby, scope: machine}",
+        "win_path": r"{name: Path, add: 'C:\Exhibit'}",
+    },
+    trial=_trial,
+)

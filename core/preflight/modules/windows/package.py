@@ -1,4 +1,19 @@
-"""The ``package`` module: install and remove MSI and EXE products by product ID."""
+"""Installs and removes programs with their own installers.
+
+An installer runs only when its product is missing. An MSI installs silently; for an EXE, pass the
+`args` that make it silent. On Linux, use [system_package](system_package.md).
+
+An MSI product is removed with `msiexec`, and any other with its `QuietUninstallString`. If it has
+none, its `UninstallString` runs, but only with `args`, which must make it silent.
+
+```yaml
+- name: Player
+  package:
+    packages:
+      - product_id: "{23170F69-40C1-2702-2408-000001000000}"
+        source: installers/player.msi
+```
+"""
 
 from __future__ import annotations
 
@@ -17,6 +32,9 @@ from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.elevation import (
+    ALWAYS,
+)
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.installers import InstallerModule
 from preflight.modules.windows.support.programs import run_program
@@ -38,21 +56,20 @@ _ProductId = Annotated[str, Meta(min_length=1, description="a product ID")]
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A product. ``source`` is uploaded if the controller has it, or else is a path on the target.
-
-    ``args`` are appended to the installer's command line without quoting.
-    """
-
     product_id: _ProductId
+    r"""As Windows lists it under `…\CurrentVersion\Uninstall`: the product code of an MSI."""
     source: str = ""
+    """The installer: a path on the target, or a file beside the playbook, which is uploaded and
+    deleted afterwards."""
     args: list[Scalar] = []
+    """Further arguments, appended to the command line without quoting."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the product."""
 
 
 class PackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``package``. The packages are processed in order."""
-
     packages: list[Package]
+    """The packages, which are processed in order."""
 
 
 class Product(msgspec.Struct, frozen=True, kw_only=True):
@@ -83,7 +100,6 @@ class PackageModule(InstallerModule[Package, _Products]):
     """Runs MSI and EXE installers and uninstallers."""
 
     def bind(self, args: Args) -> list[Package]:
-        """Validate the params."""
         packages = bind(args, PackageParams).packages
         for package in packages:
             if package.ensure == "present" and not package.source.strip():
@@ -101,7 +117,6 @@ class PackageModule(InstallerModule[Package, _Products]):
         return await run_check("package", query, _Products, ctx)
 
     def compare(self, package: Package, state: _Products) -> list[Change]:
-        """Return the change that the package needs. Raise if its installer is missing."""
         product = _product(package, state)
         if package.ensure == "absent":
             return changed(package.product_id, product.title if product else None, None)
@@ -113,7 +128,6 @@ class PackageModule(InstallerModule[Package, _Products]):
         return changed(package.product_id, None, "installed")
 
     async def run_installer(self, package: Package, state: _Products, ctx: TaskContext) -> bool:
-        """Install or remove the product, and return whether that needs a restart."""
         if product := _product(package, state):
             return await _uninstall(package, product, ctx) in _RESTART
         return await _install(package, state.temp, ctx) in _RESTART
@@ -180,4 +194,13 @@ async def _run(package: Package, file: str, line: str, ctx: TaskContext) -> int:
 
 
 _MODULE = PackageModule()
-BUILTIN = Builtin(PackageParams, _MODULE, ON_WINDOWS, _MODULE.bind, optional_sources=("packages",))
+BUILTIN = Builtin(
+    PackageParams,
+    _MODULE,
+    ON_WINDOWS,
+    _MODULE.bind,
+    optional_sources=("packages",),
+    category="software",
+    elevation=ALWAYS,
+    ansible={"win_package": "{packages: [{product_id: Player, source: player.msi}]}"},
+)

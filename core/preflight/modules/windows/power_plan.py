@@ -1,4 +1,12 @@
-"""The ``power_plan`` module: manage a named power plan and its settings."""
+"""Creates and activates a power plan.
+
+```yaml
+- name: Keep the screen on
+  power_plan:
+    name: Exhibit
+    settings: [{subgroup: SUB_VIDEO, setting: VIDEOIDLE, ac_value: 0}]
+```
+"""
 
 from __future__ import annotations
 
@@ -14,6 +22,7 @@ from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.params import bind, invalid
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 _GUID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
@@ -28,22 +37,28 @@ _Name = Annotated[str, Meta(pattern=r"^[A-Za-z0-9_-]+$", description="a powercfg
 
 
 class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A setting's values on mains (AC) and battery (DC) power. Times are in seconds."""
-
     subgroup: _Name
+    """A GUID, or a name as `powercfg /aliases` lists it."""
     setting: _Name
+    """A GUID or such a name; `powercfg /aliasesh` lists hidden settings."""
     ac_value: _Index | None = None
+    """The value on mains power. Times are in seconds, with 0 for never."""
     dc_value: _Index | None = None
+    """The value on battery power."""
 
 
 class PowerPlanParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``power_plan``. ``base``, a name or GUID, is only used to create the plan."""
-
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
+    """The plan's name. Built-in plans are found in English and in the system language."""
     base: str = "balanced"
+    """The plan to copy if this one is missing: `balanced`, `high_performance`, `power_saver`, or a
+    GUID."""
     activate: bool = True
+    """Whether to use this plan."""
     settings: list[Setting] = []
+    """The settings to change."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the plan."""
 
 
 class SettingState(msgspec.Struct, frozen=True, kw_only=True):
@@ -102,6 +117,13 @@ def _diff(params: PowerPlanParams, state: PlanState) -> Diff:
     return Diff(changes=changes, steps={"commands": commands})
 
 
+def _trial(machine: Machine) -> Trial:
+    """An inactive copy of the Balanced plan."""
+    plan = {"base": "balanced", "activate": False}
+    change = {"settings": [{"subgroup": "SUB_VIDEO", "setting": "VIDEOIDLE", "ac_value": 4260}]}
+    return ensure_trial("power_plan", {"name": machine.name}, plan, change, privileged=True)
+
+
 _MODULE = ScriptedModule(
     "power_plan",
     bind=bind_power_plan,
@@ -114,4 +136,12 @@ _MODULE = ScriptedModule(
     title=lambda params: f"the power plan {params.name}",
     resource=lambda _params, _state: ("power plans",),
 )
-BUILTIN = Builtin(PowerPlanParams, _MODULE, ON_WINDOWS, bind_power_plan)
+BUILTIN = Builtin(
+    PowerPlanParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_power_plan,
+    category="system",
+    ansible={"power_plan": "{name: High performance}"},
+    trial=_trial,
+)

@@ -1,4 +1,24 @@
-"""The ``registry`` module: create or remove a key and its typed values."""
+r"""Sets and removes keys and values of the registry.
+
+Values that you omit are unchanged. Keys that Windows itself needs, such as
+`HKLM:\SOFTWARE\Microsoft`, are never removed as a whole.
+
+```yaml
+- name: Start full screen
+  registry:
+    path: HKLM:\SOFTWARE\Exhibit
+    values:
+      Fullscreen: 1
+```
+
+## Accounts that are signed out
+
+If the `user` is signed out, the task loads that account's registry file and unloads it afterwards,
+in a dry run too. An account that has never signed in is compared with the default profile, and gets
+its own profile at the first change. `HKCU:\Software\Classes` may need one earlier sign-in. An
+account that signs in while its file is loaded gets a temporary profile, so after a run was killed,
+run it again or restart the machine.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +35,11 @@ from preflight.interfaces.module import Args
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    Elevation,
+)
 from preflight.modules.support.params import Scalar, bind, invalid
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.registry_data import (
     KINDS,
     Kind,
@@ -38,7 +62,8 @@ _PROTECTED = re.compile(
     r"(software|system|sam|security|hardware)(\\(wow6432node|microsoft|classes|policies|clients"
     r"|microsoft\\windows( nt)?(\\currentversion)?|currentcontrolset(\\(control|services|enum))?))?"
 )
-
+_USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
+_POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
 _SECRET = re.compile(r"pass(word|wd|phrase|$)|secret|token|credential", re.IGNORECASE)
 
 RegistryPath = Annotated[
@@ -59,29 +84,36 @@ _Hex = Annotated[
 
 
 class Patch(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """One byte of a binary value."""
-
     offset: Annotated[int, Meta(ge=0, description="a non-negative offset")] | _Hex
+    """The position of the byte, from 0."""
     data: Annotated[int, Meta(ge=0, le=255, description="a byte, 0 to 255")] | _Hex
+    """Its new value."""
 
 
 class Value(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """One entry of ``values``. Without ``type``, the type is inferred from ``data``."""
-
     name: str
+    """Its name; `(Default)` is the value without a name."""
     type: _TypeName | None = None
+    """`string`, `expand_string`, `dword`, `qword`, `binary` (a list of bytes) or `multi_string`;
+    `REG_SZ` and the like work, too. By default it is inferred from `data`; `0x1F` needs one."""
     data: object = None
+    """A string, an integer, `true` or `false`, or a list."""
     patch: list[Patch] = []
+    """Instead of `data`: changes single bytes of an existing binary value."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the value."""
 
 
 class RegistryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``registry``. ``user`` selects the account for a path in HKCU."""
-
     path: RegistryPath
+    """The key: `HKLM`, `HKCU`, `HKCR`, `HKU` or `HKCC`, or their long names, with or without a
+    colon."""
     user: str | None = None
+    """With `HKCU`: the account."""
     values: list[Value] | dict[str, Scalar | list[Scalar]] = []
+    """A map of names and data, or a list of the fields below."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the key with its values and subkeys."""
 
 
 class DesiredValue(msgspec.Struct, frozen=True, kw_only=True):
@@ -232,6 +264,18 @@ def _patched(desired: DesiredValue, actual: ValueData | None) -> ValueData:
     return ValueData(kind="Binary", data=base64.b64encode(data).decode())
 
 
+def _needs_elevation(args: Args) -> bool:
+    key = str(args.get("path"))
+    return bool(args.get("user") or not _USER_HIVE.match(key) or _POLICY_KEY.search(key))
+
+
+def _trial(machine: Machine) -> Trial:
+    r"""A key in `HKCU\Software`."""
+    key = {"path": rf"HKCU:\Software\{machine.name}"}
+    change = {"values": {"Number": 2, "Text": "ä"}}
+    return ensure_trial("registry", key, {"values": {"Number": 1}}, change)
+
+
 _MODULE = ScriptedModule(
     "registry",
     bind=bind_registry,
@@ -241,4 +285,13 @@ _MODULE = ScriptedModule(
     title=lambda desired: desired.path,
     resource=key_resource,
 )
-BUILTIN = Builtin(RegistryParams, _MODULE, ON_WINDOWS, bind_registry)
+BUILTIN = Builtin(
+    RegistryParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_registry,
+    category="system",
+    elevation=Elevation("outside `HKCU`, in its `Policies` keys, or with `user`", _needs_elevation),
+    ansible={"regedit": r"{path: 'HKLM:\SOFTWARE\Exhibit', values: {Fullscreen: 1}}"},
+    trial=_trial,
+)

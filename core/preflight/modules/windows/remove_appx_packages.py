@@ -1,4 +1,16 @@
-"""The ``remove_appx_packages`` module: remove preinstalled and Store apps."""
+"""Removes apps that come with Windows or its Store.
+
+Apps that Windows marks as not removable are left. If Windows refuses the removal in a remote
+session, a scheduled task does it as SYSTEM, and is removed afterwards. If an app cannot be removed,
+the task removes the others and then fails with its name; `ignore_errors` lets the playbook
+continue.
+
+```yaml
+- name: Remove games
+  remove_appx_packages:
+    packages: [{name: "Microsoft.Xbox*"}, {name: Microsoft.MicrosoftSolitaireCollection}]
+```
+"""
 
 from __future__ import annotations
 
@@ -12,6 +24,9 @@ from msgspec import Meta
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    unless_all_scopes_are,
+)
 from preflight.modules.support.params import bind
 from preflight.modules.windows.support.programs import run_as_system
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule, script
@@ -22,19 +37,20 @@ _COMBINED_SCOPES = {"both": ("provisioned", "all_users")}
 
 
 class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Apps to remove. New accounts get the ``provisioned`` ones; ``both`` adds ``all_users``."""
-
     name: Annotated[str, Meta(min_length=1, description="a name, optionally with wildcards")]
+    """The app with its publisher, as in `4DF9E0F8.Netflix`; `*` and `?` are wildcards. A name that
+    matches nothing is not an error."""
     scope: _Scope = "both"
+    """`provisioned` is what each new account gets, and `both` combines it with `all_users`."""
     ensure: Literal["absent"] = "absent"
+    """Apps can only be removed."""
 
 
 class RemoveAppxPackagesParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
-    """The params of ``remove_appx_packages``. A name that matches nothing is not an error."""
-
     packages: list[AppxPackage]
+    """The apps."""
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True):
@@ -119,4 +135,10 @@ _MODULE = RemoveAppxPackagesModule(
     title=lambda params: f"the list of {len(params.packages)} unwanted apps",
     resource=lambda _params, _state: ("packages",),
 )
-BUILTIN = Builtin(RemoveAppxPackagesParams, _MODULE, ON_WINDOWS)
+BUILTIN = Builtin(
+    RemoveAppxPackagesParams,
+    _MODULE,
+    ON_WINDOWS,
+    category="software",
+    elevation=unless_all_scopes_are("current_user"),
+)

@@ -1,8 +1,31 @@
-"""The ``scheduled_task`` module: manage a task with one action and one trigger."""
+r"""Runs a program at a time, or when Windows starts.
+
+The task has one trigger and one action. It runs at normal priority, with no time limit and no
+condition on battery, idle time or network. Where an existing task differs from that, the diff shows
+it and the task is corrected; additional triggers and actions are removed. It keeps its other
+settings, and its account, repetition and restart settings unless you specify them.
+
+Nobody is signed in at `startup`, so that trigger needs a service account such as `SYSTEM`; without
+one, you get a warning. For a program with a window, use `onlogon`. A task with a stored password is
+changed only if you set `run_as`, which discards the password.
+
+```yaml
+- name: Restart each night
+  scheduled_task:
+    path: Exhibit
+    name: Nightly restart
+    execute: C:\Windows\System32\shutdown.exe
+    arguments: /r /t 30
+    trigger: daily
+    start_at: "03:00"
+    run_as: SYSTEM
+```
+"""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -12,7 +35,11 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    Elevation,
+)
 from preflight.modules.support.params import bind, invalid
+from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.windows.support.accounts import SERVICE_SIDS, USERS_SID, builtin_name
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 from preflight.modules.windows.support.task_times import (
@@ -23,6 +50,7 @@ from preflight.modules.windows.support.task_times import (
     parse_start,
 )
 from preflight.modules.windows.support.task_xml import Task, read_task, write_task
+from preflight.project.playbook.model import TaskSpec
 
 _BUILTIN_SIDS = {**SERVICE_SIDS, "users": USERS_SID}
 _LOGON_TYPES = {"S4U": 2, "InteractiveToken": 3, "Group": 4}
@@ -32,31 +60,46 @@ _REPEAT_SECONDS = range(60, 31 * 24 * 3600 + 1)
 
 
 class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``scheduled_task``.
-
-    ``delay`` is a duration such as ``30s`` or ``PT30S``, or a number of seconds.
-    ``start_at`` is a time such as ``03:00``; with ``trigger: once`` it has a date, too.
-    Without ``run_as`` a new task runs as the account that registers it.
-    """
-
     name: Annotated[
         str, Meta(pattern=r'^[^\\/:*?"<>|\x00]+$', description='a name without \\ / : * ? " < > |')
     ]
+    """Its name."""
     path: str = "\\"
+    """Its folder; created if missing."""
     execute: str = ""
+    """The program."""
     arguments: str = ""
+    """Its arguments, as one string."""
     working_dir: str = ""
+    """The working directory."""
     trigger: Literal["startup", "onlogon", "daily", "weekly", "once"] = "startup"
+    """When it runs."""
     start_at: str | None = None
+    """A time; by default `03:00` for `daily` and `weekly`. `once` needs a date, too: `2030-05-01
+    03:00`."""
     delay: str | int | None = None
+    """The time to wait after `startup` or `onlogon`: `30s`, `PT30S` or seconds."""
     days: list[Weekday] = []
+    """For `weekly`: a list such as `[monday, friday]`."""
     repeat_every: str | int | None = None
+    """Once the trigger has fired, start again at this interval unless still running: `1m` to 31
+    days, or `0` for never."""
     restart_on_failure: bool | None = None
+    """`true`: if Windows cannot start the program, it retries each minute, 255 times. To restart a
+    program that crashes or exits, use `repeat_every: 1m`."""
     start_now: bool = False
+    """`true`: start the task if it was changed, has never run, or could not start last time. A
+    running program is not restarted."""
     run_as: str = ""
+    """`SYSTEM`, `LOCAL SERVICE`, `NETWORK SERVICE`, `Users` (whoever is signed in), or an account,
+    which must be signed in for the task to run. By default, a new task runs as the account that
+    registers it."""
     run_level: Literal["least", "highest"] = "least"
+    """`highest` runs it with the account's administrator rights."""
     enabled: bool = True
+    """`false` keeps the task, but stops it from being triggered."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the task."""
 
 
 class DesiredTask(msgspec.Struct, frozen=True, kw_only=True):
@@ -202,6 +245,33 @@ def _title(desired: DesiredTask) -> str:
     return desired.folder.rstrip("\\") + "\\" + desired.name
 
 
+def _needs_elevation(args: Args) -> bool:
+    is_timed = args.get("trigger") in ("daily", "weekly", "once")
+    return not is_timed or bool(args.get("run_as")) or args.get("run_level") == "highest"
+
+
+def _lint(task: TaskSpec) -> Iterator[str]:
+    params = task.params
+    account = str(params.get("run_as", ""))
+    needs_session = "{{" not in account and builtin_name(account) not in SERVICE_SIDS
+    at_startup = params.get("trigger", "startup") == "startup"
+    if needs_session and at_startup and params.get("ensure") != "absent":
+        message = "trigger startup fires before anyone signs in, so a user's task does not run"
+        yield f"{message}: set run_as: SYSTEM, or trigger: onlogon with run_as"
+
+
+def _trial(machine: Machine) -> Trial:
+    """A disabled task."""
+    task = {
+        "execute": HARMLESS_PROGRAM,
+        "trigger": "daily",
+        "run_as": "LOCAL SERVICE",
+        "enabled": False,
+    }
+    change = {"arguments": "/user"}
+    return ensure_trial("scheduled_task", {"name": machine.name}, task, change, privileged=True)
+
+
 _MODULE = ScriptedModule(
     "scheduled_task",
     bind=bind_scheduled_task,
@@ -215,4 +285,16 @@ _MODULE = ScriptedModule(
     title=_title,
     resource=lambda desired, _: ("scheduled task", _title(desired)),
 )
-BUILTIN = Builtin(ScheduledTaskParams, _MODULE, ON_WINDOWS, bind_scheduled_task)
+BUILTIN = Builtin(
+    ScheduledTaskParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_scheduled_task,
+    category="system",
+    elevation=Elevation(
+        "at startup or logon, with `run_as`, or with `run_level: highest`", _needs_elevation
+    ),
+    lint=_lint,
+    ansible={"scheduled_task": "{name: Clean, execute: clean.exe, trigger: daily, run_as: SYSTEM}"},
+    trial=_trial,
+)

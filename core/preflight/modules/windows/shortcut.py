@@ -1,4 +1,15 @@
-"""The ``shortcut`` module: manage a ``.lnk`` file."""
+r"""Creates a shortcut, such as one on the desktop.
+
+Variables such as `%PUBLIC%` are expanded on the target. An existing shortcut keeps the properties
+that you omit.
+
+```yaml
+- name: Player on the desktop
+  shortcut:
+    destination: '%PUBLIC%\Desktop\Player.lnk'
+    target: C:\Exhibit\player.exe
+```
+"""
 
 from __future__ import annotations
 
@@ -13,13 +24,15 @@ from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    in_protected_folder,
+)
 from preflight.modules.support.params import bind, invalid
+from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 
 
 class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``shortcut``. Variables such as ``%PUBLIC%`` are expanded on the target."""
-
     destination: Annotated[
         str,
         Meta(
@@ -27,11 +40,17 @@ class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
             description="a full path that ends in .lnk",
         ),
     ]
+    """The `.lnk` file; its folder is created."""
     target: str = ""
+    """The program or file to open."""
     args: str | None = None
+    """Arguments for the target; an empty text removes them."""
     icon: str = ""
+    """A file, optionally followed by `,` and an icon index."""
     working_dir: str = ""
+    """The working directory."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the shortcut."""
 
 
 class Link(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,6 +103,12 @@ def _same_path(actual: str, desired: str) -> bool:
     return actual == desired or ntpath.basename(actual) in (desired, f"{desired}.exe")
 
 
+def _trial(machine: Machine) -> Trial:
+    """A shortcut in the temporary folder."""
+    shortcut = {"destination": machine.path("shortcut.lnk")}
+    return ensure_trial("shortcut", shortcut, {"target": HARMLESS_PROGRAM}, {"args": "/user"})
+
+
 _MODULE = ScriptedModule(
     "shortcut",
     bind=bind_shortcut,
@@ -93,4 +118,13 @@ _MODULE = ScriptedModule(
     title=lambda params: params.destination,
     resource=lambda _, state: path_resource(state.path, windows=True),
 )
-BUILTIN = Builtin(ShortcutParams, _MODULE, ON_WINDOWS, bind_shortcut)
+BUILTIN = Builtin(
+    ShortcutParams,
+    _MODULE,
+    ON_WINDOWS,
+    bind_shortcut,
+    category="files",
+    elevation=in_protected_folder("destination"),
+    ansible={"shortcut": r"{destination: 'C:\Exhibit\Player.lnk', target: 'C:\player.exe'}"},
+    trial=_trial,
+)

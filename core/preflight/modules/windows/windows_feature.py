@@ -1,4 +1,13 @@
-"""The ``windows_feature`` module: enable or disable an optional feature."""
+"""Enables an optional feature with its dependencies, or disables it.
+
+If Windows refuses the change in a remote session, a scheduled task makes it as SYSTEM, and is
+removed afterwards.
+
+```yaml
+- name: Media playback
+  windows_feature: {name: MediaPlayback}
+```
+"""
 
 from __future__ import annotations
 
@@ -11,6 +20,9 @@ from preflight.errors import ModuleError, Reason, TargetError
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    ALWAYS,
+)
 from preflight.modules.support.params import bind
 from preflight.modules.windows.support.programs import run_as_system
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
@@ -22,12 +34,12 @@ _RESTART = 3010
 
 
 class WindowsFeatureParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``windows_feature``. ``Get-WindowsOptionalFeature -Online`` lists the names."""
-
     name: Annotated[
         str, Meta(pattern=r"^[A-Za-z0-9._-]+$", description="a name such as TelnetClient")
     ]
+    """The feature, as `Get-WindowsOptionalFeature -Online` lists it."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` disables it."""
 
 
 class FeatureState(msgspec.Struct, frozen=True, kw_only=True):
@@ -78,4 +90,11 @@ _MODULE = WindowsFeatureModule(
     title=lambda params: f"the feature {params.name}",
     resource=lambda _params, _state: ("packages",),
 )
-BUILTIN = Builtin(WindowsFeatureParams, _MODULE, ON_WINDOWS)
+BUILTIN = Builtin(
+    WindowsFeatureParams,
+    _MODULE,
+    ON_WINDOWS,
+    category="software",
+    elevation=ALWAYS,
+    ansible={"optional_feature": "{name: TelnetClient}"},
+)

@@ -1,4 +1,17 @@
-"""The ``winget_package`` module: install and remove packages with winget."""
+"""Installs and removes programs with winget.
+
+The task fails if winget cannot start or reports a broken source.
+
+Versions are compared by parts, so `26.01` equals `26.1.0.0`. When winget only knows a lower bound,
+such as `> 3.0.17.4`, any `version` from that bound up is accepted with a warning. winget refuses
+downgrades: remove the package in an earlier task.
+
+```yaml
+- name: Player
+  winget_package:
+    packages: [{id: VideoLAN.VLC}]
+```
+"""
 
 from __future__ import annotations
 
@@ -12,6 +25,9 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.elevation import (
+    unless_all_scopes_are,
+)
 from preflight.modules.support.params import Scalar, as_text, bind
 from preflight.modules.windows.support.installers import (
     InstallerModule,
@@ -54,20 +70,24 @@ _Id = Annotated[
 
 
 class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A package. Without ``version``, any version is accepted. ``args`` are passed to winget."""
-
     id: _Id
+    """The package, such as `Git.Git`."""
     version: Scalar | None = None
+    """The exact version. By default any installed version is accepted."""
     source: str | None = None
+    """The name of a winget source."""
     args: list[Scalar] = []
+    """Further arguments for winget."""
     scope: Literal["machine", "user"] = "machine"
+    """If no installer declares this scope, winget chooses one, which may install only for the
+    connecting account; the task warns."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the package."""
 
 
 class WingetPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``winget_package``. The packages are processed in order."""
-
     packages: list[WingetPackage]
+    """The packages, which are processed in order."""
 
 
 class _WingetState(msgspec.Struct, frozen=True, kw_only=True):
@@ -79,7 +99,6 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
     """Runs ``winget install`` and ``winget uninstall``."""
 
     def bind(self, args: Args) -> list[WingetPackage]:
-        """Validate the params."""
         return bind(args, WingetPackageParams).packages
 
     async def inspect(self, packages: list[WingetPackage], ctx: TaskContext) -> _WingetState:
@@ -96,7 +115,6 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
         return state
 
     def compare(self, package: WingetPackage, state: _WingetState) -> list[Change]:
-        """Return the change that the package needs."""
         installed = state.versions.get(package.id.lower())
         before = "installed" if installed == "" else installed
         if package.ensure == "absent":
@@ -111,7 +129,6 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
     async def run_installer(
         self, package: WingetPackage, state: _WingetState, ctx: TaskContext
     ) -> bool:
-        """Run winget, and return whether the change needs a restart."""
         result = await run_program(state.winget, _arguments(package, scoped=True), ctx)
         if result.exit_code % 2**32 == _NO_INSTALLER:
             ctx.warn(f"{package.id} has no {package.scope} installer: trying without a scope")
@@ -147,4 +164,10 @@ def _arguments(package: WingetPackage, *, scoped: bool) -> list[str]:
     return [*arguments, *(as_text(arg) for arg in package.args)]
 
 
-BUILTIN = Builtin(WingetPackageParams, WingetPackageModule(), ON_WINDOWS)
+BUILTIN = Builtin(
+    WingetPackageParams,
+    WingetPackageModule(),
+    ON_WINDOWS,
+    category="software",
+    elevation=unless_all_scopes_are("user"),
+)
