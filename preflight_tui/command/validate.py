@@ -16,12 +16,14 @@ from preflight_tui.command.shared.flags import add_output_flags, add_playbook_fl
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_error, print_json
 from preflight_tui.views.sanitize import plain
+from preflight_tui.views.wording import pluralize
 
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser, nargs="+")
     add_output_flags(parser, outputs=("text", "json", "github"))
+    parser.add_argument("--strict", action="store_true", help="treat warnings as errors")
 
 
 def run(args: Namespace) -> int:
@@ -64,8 +66,7 @@ def _validate_action(args: Namespace, name: str, project: Path) -> dict[str, obj
 def _validate_project(args: Namespace) -> dict[str, object]:
     """Validate ``preflight.yml`` on its own."""
     project = find_project(args.playbook)
-    if args.output != "json":
-        print(f"{args.playbook}: ok; targets {len(project.hosts)}")
+    _report(f"{args.playbook}: ok; targets {len(project.hosts)}", project.warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}
 
 
@@ -74,14 +75,12 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
     prepared = prepare_request(playbook_request(args), args, all_errors)
     playbook, targets = prepared.playbook, len(prepared.plans)
     warnings = sort_problems(all_warnings(prepared))
-    if args.output != "json":
-        for warning in warnings:
-            print_error(plain(str(warning)))
-            if args.output == "github":
-                print(annotation(warning, "warning"))
-        idle = f"nothing to do: {playbook.empty_reason}"
-        size = f"ok; targets {targets}, tasks {len(playbook.tasks)}"
-        print(f"{playbook.path}: {idle if playbook.empty_reason else size}")
+    result = f"ok; targets {targets}, tasks {len(playbook.tasks)}"
+    if playbook.empty_reason:
+        result = f"nothing to do: {playbook.empty_reason}"
+        if args.strict:  # a run warns about it
+            warnings.append(Problem(result, file=str(playbook.path)))
+    _report(f"{playbook.path}: {result}", warnings, args)
     return {
         "playbook": playbook.name,
         "tasks": len(playbook.tasks),
@@ -89,3 +88,16 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
         "description": playbook.description,
         "remarks": [str(warning) for warning in warnings],
     }
+
+
+def _report(result: str, warnings: list[Problem], args: Namespace) -> None:
+    """Print a file's warnings and result. With ``--strict``, raise the warnings as errors."""
+    if args.strict and warnings:
+        raise ConfigError(warnings)
+    if args.output == "json":
+        return
+    for warning in warnings:
+        print_error(plain(str(warning)))
+        if args.output == "github":
+            print(annotation(warning, "warning"))
+    print(plain(f"{result}; {pluralize(len(warnings), 'warning')}" if warnings else result))

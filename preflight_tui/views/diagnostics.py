@@ -11,8 +11,7 @@ from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
 
-_STYLES = {"warning": "warning", "error": "error"}
-_MAX_LINES = 5  # the record has all of them
+_MAX_ERRORS = 5  # the record has all of them
 _DIGITS = re.compile("[0-9]+")
 
 
@@ -29,10 +28,11 @@ def banner(store: Store) -> Parts:
 
 
 def lines(store: Store) -> list[Parts]:
-    """Return one line per group of warnings or errors, newest last."""
+    """Return one line per group of errors, then one per warning."""
+    errors = group_similar(entry for entry in store.diagnostics if entry.level == "error")
     return [
-        [(format_group(group), _STYLES[group[0].level])]
-        for group in group_similar(store.diagnostics)[-_MAX_LINES:]
+        *([(format_group(group), "error")] for group in errors[-_MAX_ERRORS:]),
+        *([(f"warning: {plain(warning.describe())}", "warning")] for warning in store.warnings),
     ]
 
 
@@ -40,7 +40,7 @@ def group_similar(diagnostics: Iterable[Diagnostic]) -> list[list[Diagnostic]]:
     """Group similar warnings and errors across targets, dropping informational messages."""
     groups: dict[tuple[str, str], list[Diagnostic]] = {}
     for diagnostic in diagnostics:
-        if diagnostic.level in _STYLES:
+        if diagnostic.level != "info":
             groups.setdefault(group_key(diagnostic), []).append(diagnostic)
     return list(groups.values())
 

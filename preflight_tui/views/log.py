@@ -115,6 +115,8 @@ def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
             return [LogRow(ts, "plugin", f"{event.plugin}: {event.kind}: {event.detail}")]
         case PluginStopped():
             return [LogRow(ts, "plugin", f"{event.plugin} {event.how}, pid {event.pid}")]
+        case Diagnostic(level="warning") if event.task:
+            return []  # the task's output has the same line
         case Diagnostic():
             kind = "warn" if event.level == "warning" else event.level
             lines = [event.summary, *event.detail.splitlines()]

@@ -9,7 +9,8 @@ from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences
 from preflight_tui.views.parts import text_of
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.warnings import RunWarning
+from preflight_tui.views.wording import join_truncated, pluralize
 
 MAX_CHARS = 60_000
 """Stays below GitHub's limit of 65,536 characters per comment."""
@@ -19,19 +20,29 @@ _MAX_LINES = 200  # per diff, so that one long file cannot crowd out the others
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+.!|~&@:-])")
 
 
-def markdown(title: str, differences: Differences, *, limit: int = MAX_CHARS) -> str:
-    """Render the failed checks and the changes. Entries beyond ``limit`` are only counted."""
+def markdown(
+    title: str,
+    differences: Differences,
+    warnings: Sequence[RunWarning] = (),
+    *,
+    limit: int = MAX_CHARS,
+) -> str:
+    """Render the failed checks, warnings and changes. Entries beyond ``limit`` are only counted."""
     parts = [
         f"\n**not checked** on {_target_list(names)}: {escape(reason)}\n"
         for reason, names in differences.failed_checks.items()
     ]
-    parts += ["\n".join(_group_lines(group)) + "\n" for group in differences.groups()]
+    changes = ["\n".join(_group_lines(group)) + "\n" for group in differences.groups()]
+    if not parts and not changes:
+        changes = ["\nNothing would change.\n"]
+    parts += [*map(_warning_text, warnings), *changes]
     text = f"## {escape(title)}\n"
+    last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
     for number, part in enumerate(parts):
         if len(text) + len(part) > limit:
-            return f"{text}\nand {len(parts) - number} more, too long to show here\n"
+            return f"{text}\nand {len(parts) - number} more, too long to show here\n{last_line}"
         text += part
-    return text if parts else f"{text}\nNothing would change.\n"
+    return text + last_line
 
 
 def not_checked_report(problems: Sequence[str]) -> str:
@@ -53,6 +64,12 @@ def fenced(text: str, language: str = "") -> str:
 
 def _target_list(names: Sequence[str]) -> str:
     return join_truncated([escape(name) for name in names], _MAX_NAMES)
+
+
+def _warning_text(warning: RunWarning) -> str:
+    targets = f" on {_target_list(list(warning.targets))}" if warning.targets else ""
+    text = ": ".join(filter(None, [warning.task_name, warning.text, warning.detail]))
+    return f"\n**warning**{targets}: {escape(text)}\n"
 
 
 def _group_lines(group: Difference) -> Iterator[str]:

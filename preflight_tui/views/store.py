@@ -10,6 +10,7 @@ from preflight.events import (
     CancelRequested,
     CancelSent,
     Diagnostic,
+    Event,
     PlanRefused,
     PluginCancelReceived,
     PluginFailed,
@@ -42,6 +43,7 @@ from preflight_tui.views.log import LineIndex, count_rows
 from preflight_tui.views.outline import Outline
 from preflight_tui.views.plugins import Plugins
 from preflight_tui.views.states import State
+from preflight_tui.views.warnings import Warnings
 from preflight_tui.views.wire import Wire
 
 Key = tuple[str, str]
@@ -84,6 +86,7 @@ class Store:
         self.stream = LineIndex()
         """The output of all targets, in arrival order."""
         self.diagnostics: list[Diagnostic] = []
+        self.warnings = Warnings()
         self.last_ts = ""
         self.events = 0
         self.unknown = 0
@@ -144,6 +147,10 @@ class Store:
             self.stream.append(offset, length, lines)
             self._logs.add(key)
 
+    def _task_name(self, event: Event) -> str:
+        column = self.grid.find_column(event.task)
+        return self.grid.columns[column].name if column >= 0 else ""
+
     def update(self, event: AnyEvent) -> None:
         """Update the state from one event."""
         if self.is_check:
@@ -164,6 +171,7 @@ class Store:
                 self.wire.frame(event)
             case Diagnostic():
                 self.diagnostics.append(event)
+                self.warnings.add(event, self._task_name)
             case RunStarted():
                 self.grid.run_started(event)
                 self.plugins.discovered(event)
@@ -207,6 +215,7 @@ class Store:
             case PluginWarning():
                 self.plugins.warning(event)
                 self.wire.warning(event)
+                self.warnings.add(event, self._task_name)
             case PluginStopped():
                 self.plugins.stopped(event)
                 self.wire.stopped(event)

@@ -7,11 +7,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from preflight.events import TargetCounts
+from preflight_tui.views import diagnostics
 from preflight_tui.views.cells import aligned, cell_width, padded
 from preflight_tui.views.clock import format_duration, format_stopwatch
 from preflight_tui.views.detail import glyph, state_reason
 from preflight_tui.views.grid import Row
-from preflight_tui.views.header import counts, elapsed_s, run_state
+from preflight_tui.views.header import counts, elapsed_s, run_state, task_counts
 from preflight_tui.views.parts import Part, Parts, label, text_of
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import State
@@ -46,8 +47,10 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     lines = [label("run", [*state, (f"  {plain(grid.run.run_id)}", "muted")], 8)]
     if grid.finished is not None:
         lines.append(label("targets", _target_counts(grid.finished.targets), 8))
-    tasks = counts(store) or [("none yet", "muted")]
+    tasks = task_counts(store) or [("none yet", "muted")]
     lines.append(label("tasks", [*tasks, (f"  of {grid.total}", "muted")], 8))
+    if store.warnings:
+        lines.append(label("warnings", [(str(len(store.warnings)), "warning")], 8))
     lines.append(label("time", [(format_stopwatch(elapsed_s(store)), "bold"), *_slowest(store)], 8))
     if grid.finished is not None:
         lines.append(label("exit", [(str(grid.finished.exit_code), "bold")], 8))
@@ -214,6 +217,7 @@ def exit_summary(
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:
         lines.append(f"  and {len(failures) - _MAX_FAILURES} more")
+    lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
     lines += [f"  {text_of(cancelled_line(store))}"] if cancelled_line(store) else []
     if record:
         lines += [f"record  {record}", f"reopen  preflight-tui replay {run_id}"]

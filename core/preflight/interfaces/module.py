@@ -14,7 +14,15 @@ import msgspec
 
 from preflight.control import Scope, bind_kill_event
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
-from preflight.events import Change, Event, Phase, Stream, TargetOpCancelled, TransferProgress
+from preflight.events import (
+    Change,
+    Diagnostic,
+    Event,
+    Phase,
+    Stream,
+    TargetOpCancelled,
+    TransferProgress,
+)
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -109,7 +117,17 @@ class TaskContext:
         return ctx
 
     def warn(self, message: str) -> None:
-        """Add a line to the task's error output."""
+        """Report something that the operator should fix or know. Every output format shows it.
+
+        Targets share a warning if its text is equal, so leave out PIDs and temporary names.
+        """
+        self.emit(
+            Diagnostic(target=self.target.name, task=self.task, level="warning", summary=message)
+        )
+        self.note(message)
+
+    def note(self, message: str) -> None:
+        """Add a line about progress, such as a wait, to the task's error output."""
         self.output("err", message)
 
     def hide_replaced_secrets(self, changes: list[Change]) -> list[Change]:

@@ -66,7 +66,7 @@ class ItemScheduler:
                     await finished[index].wait()
             ctx = self._context_for(item.index)
             resources = self._resources.pop(item.index, ())
-            async with lock_resources(ctx.machine, resources, ctx.warn) as contended:
+            async with lock_resources(ctx.machine, resources, ctx.note) as contended:
                 if predecessors:
                     await _recheck_and_apply(item, module, ctx, report)
                 else:

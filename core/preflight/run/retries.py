@@ -66,7 +66,7 @@ class RetryingModule:
             except PreflightError as exc:
                 if exc.reason not in _TRANSIENT:
                     raise
-                ctx.warn(f"{exc.message} (retrying in {delay_s:g} s; attempts left: {left})")
+                ctx.note(f"{exc.message} (retrying in {delay_s:g} s; attempts left: {left})")
             await asyncio.sleep(delay_s)
             delay_s = min(2 * delay_s, _MAX_DELAY_S)
         return await work()

@@ -231,7 +231,7 @@ class TaskRun:
             self.affected_paths = changed_paths(check.changes)
             return self.report.finished("changed", message=check.message or "would change")
         await self._begin_apply()
-        async with lock_resources(ctx.machine, check.resources, ctx.warn) as contended:
+        async with lock_resources(ctx.machine, check.resources, ctx.note) as contended:
             ctx.checked_state = check.state if check.reusable and not contended else None
             applied = await module.apply(args, ctx)
         self.report.needs_restart = applied.needs_restart

@@ -41,6 +41,7 @@ from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.clock import format_duration, time_of_day
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.sanitize import plain
+from preflight_tui.views.warnings import RunWarning, Warnings
 from preflight_tui.views.wording import pluralize
 
 _COLOURS = {
@@ -53,6 +54,7 @@ _COLOURS = {
     "unreachable": "1;31",
     "refused": "1;31",
     "not_started": "2",
+    "warning": "1;33",
 }
 
 
@@ -67,7 +69,8 @@ Piece: TypeAlias = str | tuple[str, str]
 class TextView:
     """An event sink that calls ``write`` once per line, without a newline.
 
-    With ``quiet``, only the final list of failures and the summary line are written.
+    With ``quiet``, only the final lists of warnings and failures and the summary line are written.
+    A warning that other targets may come to share is kept for that list, unless ``verbose``.
     """
 
     def __init__(
@@ -97,6 +100,10 @@ class TextView:
         self._failure_is_last = False  # if so, the summary need not repeat it
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._dry_run = False
+        self._has_one_target = True
+        self._warnings = Warnings()
+        self._shown_warnings: set[int] = set()  # by identity
+        self._warning_lines: set[tuple[str, str, str]] = set()  # by target, task and text
 
     def __call__(self, event: Event) -> None:
         """Show one event."""
@@ -111,11 +118,9 @@ class TextView:
                     (event.target, task.key): task.name for task in background
                 }
             case TaskOutput() if self._verbose:
-                for line in event.lines:
-                    self._write_event(
-                        event, f"{line.stream:<6} ", self._task_prefix(event), line.text
-                    )
-                    self._last_output[event.target, event.task] = line.text.strip()
+                self._task_output(event)
+            case Diagnostic(level="warning") | PluginWarning():
+                self._warning(event)
             case TaskOutput() if self._fail_lines is not None:
                 buffer = deque[str](maxlen=self._fail_lines or None)
                 tail = self._tails.setdefault((event.target, event.task), buffer)
@@ -159,6 +164,34 @@ class TextView:
             case _:
                 self._plugin_or_cancel(event)
 
+    def _task_output(self, event: TaskOutput) -> None:
+        for line in event.lines:
+            if (event.target, event.task, line.text) not in self._warning_lines:
+                self._write_event(event, f"{line.stream:<6} ", self._task_prefix(event), line.text)
+                self._last_output[event.target, event.task] = line.text.strip()
+
+    def _warning(self, event: Diagnostic | PluginWarning) -> None:
+        if isinstance(event, Diagnostic):  # a task's warning is also a line of its output
+            self._warning_lines.add((event.target, event.task, event.summary))
+        warning = self._warnings.add(event, self._names.of)
+        is_due = self._verbose or self._has_one_target or not event.target
+        if warning is not None and is_due and not self._quiet:
+            self._shown_warnings.add(id(warning))
+            task = f"{warning.task_name}: " if warning.task_name else ""
+            self._write_event(event, ("warning", "warning"), ": ", task, warning.text)
+            self._write_detail(warning.detail)
+
+    def _list_warning(self, warning: RunWarning) -> None:
+        """List a warning with its targets, unless an earlier line said it all."""
+        if id(warning) not in self._shown_warnings or len(warning.targets) > 1:
+            self._write(self._join([("warning", "warning"), ": ", warning.describe()]))
+            self._write_detail(warning.detail)
+            self._failure_is_last = False
+
+    def _write_detail(self, detail: str) -> None:
+        for line in detail.splitlines():
+            self._write(f"    {plain(line)}")
+
     def _transfer_progress(self, event: TransferProgress) -> None:
         """Show the first report of a transfer, every tenth after it, and the last."""
         key = event.target, event.path
@@ -168,6 +201,7 @@ class TextView:
 
     def _run_started(self, event: RunStarted) -> None:
         self._dry_run = event.mode == "check"
+        self._has_one_target = len(event.targets) <= 1
         mode = "check (nothing is changed)" if self._dry_run else "apply"
         size = pluralize(len(event.targets), "target")
         retry_note = f", a retry of {event.retry_of}" if event.retry_of else ""
@@ -251,8 +285,6 @@ class TextView:
 
     def _plugin_or_cancel(self, event: Event) -> None:
         match event:
-            case PluginWarning():
-                self._write_event(event, f"plugin {event.plugin} {event.kind}: ", event.detail)
             case PluginStopped() if event.how != "closed":
                 exit_status = event.signal or f"exit {event.exit_code}"
                 self._write_event(
@@ -282,13 +314,14 @@ class TextView:
                 self._write_event(event, f"{message} after {event.elapsed_ms:.0f} ms")
             case Diagnostic():
                 self._write_event(event, f"{event.level}: ", event.summary)
-                for line in event.detail.splitlines():
-                    self._write(f"    {plain(line)}")
+                self._write_detail(event.detail)
             case _:
                 pass
 
     def _run_finished(self, event: RunFinished) -> None:
         self._write = self._write_summary
+        for warning in self._warnings:
+            self._list_warning(warning)
         if not self._quiet and self._failure_is_last and len(self._failures) == 1:
             self._failures.clear()
         limit = len(self._failures) if self._quiet else _MAX_FAILURES
@@ -297,11 +330,13 @@ class TextView:
         if len(self._failures) > limit:
             self._write(f"and {len(self._failures) - limit} more failures")
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
+        warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         self._write_event(
             event,
             (event.status.upper(), status),
             f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(event.targets)}; "
-            f"tasks {_format_counts(event.tasks, dry_run=self._dry_run)}; exit {event.exit_code}",
+            f"tasks {_format_counts(event.tasks, dry_run=self._dry_run)}; "
+            f"{warnings}exit {event.exit_code}",
         )
 
     def _write_event(self, event: Event, *pieces: Piece) -> None:

@@ -152,7 +152,7 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
     )
     add("--trace-wire", type=Path, metavar="FILE", help="record all plugin messages in FILE")
     add("-v", "--verbose", action="store_true", help="stream the output of tasks and show diffs")
-    add("-q", "--quiet", action="store_true", help="print only failures and the summary")
+    add("-q", "--quiet", action="store_true", help="print only warnings, failures and the summary")
     add(
         "--max-fail-lines",
         type=_int_at_least(0),

@@ -22,6 +22,7 @@ from preflight.events import (
 )
 from preflight.events.bus import Sink
 from preflight_tui.command.shared.task_names import TaskNames
+from preflight_tui.views.warnings import Warnings
 
 _NOT_IN_XML = re.compile("[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
@@ -31,6 +32,7 @@ def junit_sink(out: TextIO) -> Sink:
     root = Element("testsuites")
     suites: dict[str, Element] = {}
     names = TaskNames()
+    warnings = Warnings()
     name_counts = Counter[tuple[str, str]]()  # by target and name
     dry_run = False
 
@@ -53,6 +55,7 @@ def junit_sink(out: TextIO) -> Sink:
     def on_event(event: Event) -> None:
         nonlocal dry_run
         names(event)
+        warnings.add(event, names.of)
         match event:
             case RunStarted():
                 root.set("name", _xml_text(event.playbook))
@@ -73,6 +76,7 @@ def junit_sink(out: TextIO) -> Sink:
                     _add_problem(add_case(event, "connect"), "error", "not started", event.message)
                 _set_totals(suite(event.target), event.elapsed_ms)
             case RunFinished():
+                _add_warnings(root, warnings)
                 _set_totals(root, event.elapsed_ms)
                 out.write(_document(root))
                 out.flush()
@@ -113,6 +117,21 @@ def _add_result(case: Element, event: TaskFinished, dry_run: bool) -> None:
     elif message := event.error or event.message:
         status = status_word(event.status, dry_run=dry_run)
         SubElement(case, "system-out").text = _xml_text(f"{status}: {message}")
+
+
+def _add_warnings(root: Element, warnings: Warnings) -> None:
+    """Add a suite with a passing case per warning, because CI systems show only cases."""
+    if not warnings:
+        return
+    suite = SubElement(root, "testsuite", name="preflight warnings")
+    for number, warning in enumerate(warnings, 1):
+        name = ": ".join(filter(None, [f"warning {number}", warning.task_name]))
+        case = SubElement(
+            suite, "testcase", name=_xml_text(name), classname="warnings", time="0.000"
+        )
+        text = f"{warning.describe(len(warning.targets))}\n{warning.detail}".rstrip()
+        SubElement(case, "system-out").text = _xml_text(f"warning: {text}")
+    _set_totals(suite, 0.0)
 
 
 def _add_problem(case: Element, kind: str, reason: str, text: str) -> None:

@@ -11,22 +11,26 @@ from preflight.errors import ConfigError
 from preflight.events import Event, RunFinished, RunStarted
 from preflight.events.bus import Sink
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
+from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.markdown import markdown
+from preflight_tui.views.warnings import Warnings
 
 
 def markdown_sink(out: TextIO) -> Sink:
     """Return a sink that prints the pending changes as Markdown when the check ends."""
-    differences = Differences()
+    differences, names, warnings = Differences(), TaskNames(), Warnings()
     title = ""
 
     def on_event(event: Event) -> None:
         nonlocal title
         differences.update(event)
+        names(event)
+        warnings.add(event, names.of)
         if isinstance(event, RunStarted):
             title = event.playbook
         elif isinstance(event, RunFinished):
-            out.write(markdown(title, differences))
+            out.write(markdown(title, differences, list(warnings)))
             out.flush()
 
     return on_event

@@ -21,7 +21,7 @@ from preflight_tui.views.target_filter import query_for
 _MIN_PROBLEMS_HEIGHT = 8  # including the border
 _MIN_LIST_HEIGHT = 6  # when notes are shown below the list
 _MIN_HEIGHT_FOR_REASON = 18  # body height needed to show the full reason
-_MAX_NOTES_HEIGHT = 8  # the problem list takes priority
+_MAX_NOTES_HEIGHT = 8  # unless the problem list leaves more
 
 
 class SummaryScreen(ConsoleScreen):
@@ -62,10 +62,11 @@ class SummaryScreen(ConsoleScreen):
         pane.show([problem.parts for problem in problems] or [self._no_problems_line()])
         notes_pane = self.query_one("#notes", ListPane)
         notes_pane.show([*self._full_reason(problems), *self._notes()])
-        below = min(notes_pane.content_height, _MAX_NOTES_HEIGHT)
-        available = self.query_one("#body").size.height - max(
-            _MIN_PROBLEMS_HEIGHT, below + _MIN_LIST_HEIGHT
-        )
+        height = self.query_one("#body").size.height
+        spare = height - (result.content_height + 2) - max(_MIN_LIST_HEIGHT, len(problems) + 2)
+        below = min(notes_pane.content_height, max(_MAX_NOTES_HEIGHT, spare))
+        available = height - max(_MIN_PROBLEMS_HEIGHT, below + _MIN_LIST_HEIGHT)
+        notes_pane.can_focus = below < notes_pane.content_height  # to scroll it
         notes_pane.styles.height = below
         result.styles.height = min(result.content_height + 2, max(4, available))
 

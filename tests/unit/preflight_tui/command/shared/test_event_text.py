@@ -181,7 +181,9 @@ def test_carriage_return_affects_only_its_own_text() -> None:
     ]
     written = lines(*events, verbose=True)
     assert "12:03:44.011 web out    loading 100%" in written
-    assert all("loading 100%" in line for line in written if "ing" in line), written
+    assert all(
+        "loading 100%" in line for line in written if "ing" in line.replace("warning", "")
+    ), written
     assert not any("%ng" in line or "10%" in line for line in written), written
     assert sum("12:03" in line for line in written) == len(events)
 
@@ -338,3 +340,12 @@ def test_task_name_includes_its_actions() -> None:
     begun = TargetStarted(ts=TS, target="web", transport="local", actions=[outer, inner])
     end = TaskFinished(ts=TS, target="web", task="kiosk/player/start", name="start", status="ok")
     assert lines(begun, end) == ["12:03:44.011 web The kiosk: Player: start ok"]
+
+
+@pytest.mark.parametrize("verbose", [False, True])
+def test_task_warning_is_shown_once(verbose: bool) -> None:
+    warning = Diagnostic(ts=TS, target="web", task="t", level="warning", summary="careful")
+    output = TaskOutput(ts=TS, target="web", task="t", lines=[Line("err", "careful")])
+    written = lines(warning, output, warning, output, recap("ok", 0), verbose=verbose)
+    assert written[:-1] == ["12:03:44.011 web warning: careful"]
+    assert written[-1].endswith("; 1 warning; exit 0")
