@@ -31,7 +31,7 @@ EXCLUDED = {
     r"preflight-tui attach": "needs a run in progress",
     r"pip .*": "needs a package registry",
     r"preflight stage site.yml --python .*": "needs a Windows Python; see test_windows_stick.py",
-    r".*tests/e2e/vm/test_desktop.py": "boots a desktop for minutes",
+    r"preflight \w+ kiosk.yml.*": "changes a whole system; see vm/test_tutorial.py",
     r"uv (sync|run pytest)": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"python -m preflight_tui.console.keys.page": "modifies the checkout",
@@ -66,6 +66,9 @@ INTERACTIVE = {
     "preflight secret encrypt db --identity ~/.config/preflight/key.txt": (
         *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     ),
+    "preflight secret encrypt kiosk --identity ~/.config/preflight/mine.txt": (
+        *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
+    ),
 }
 """Interactive commands: the exit code, then alternating expected text and keys to press."""
 
@@ -76,6 +79,7 @@ EXPECTED_OUTPUT = {
     "preflight check site.yml": r"\+lobby\n(?s:.*); tasks 3 would change; exit 0\n$",
     "preflight apply site.yml": r"tasks 2 ok, 1 changed; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 2 ok, 1 changed; exit 0\n$",
+    "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
     "preflight plugin info motd": r"status +ready\n",
 }
 """Patterns for output that a page describes in prose."""
@@ -90,6 +94,7 @@ SETUP = {
     "docs/bundles.md": """
         mkdir -p ~/.ssh && ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 &&
         echo "me $(cat ~/.ssh/id_ed25519.pub)" >allowed_signers && preflight stage site.yml""",
+    "docs/update-films.md": "mkdir films && echo film >films/day.mp4",
     "docs/write-a-plugin.md": "mkdir plugins && mv preflight-plugin-* plugins",
 }
 """Setup that a page assumes, in addition to the README's playbook and a local target."""
