@@ -1,6 +1,7 @@
 """A review and a state written by commit cc43ba4 still work.
 
 seen.json comes from ``check --save``, and state.json from ``apply --skip-tags late`` with KEY.
+The review of version 2 comes from ``check --save`` of commit d2946b7.
 """
 
 import json
@@ -34,6 +35,17 @@ def test_old_review_refuses_other_changes(site, name):
     site.write(name, "edited")
     assert "not-as-reviewed" in site.run("apply", "--reviewed", "seen.json", code=3)
     assert site.read(name) == "edited" != site.read("out/conf")
+
+
+@pytest.mark.parametrize("edited", ["", "films/de/a", "out/b"])
+def test_review_of_version_2_applies_and_refuses_other_changes(tmp_path, edited):
+    shutil.copytree(Path(__file__).with_name("review_d2946b7"), tmp_path, dirs_exist_ok=True)
+    site = Site(tmp_path)
+    if edited:
+        site.write(edited, "edited")
+    output = site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
+    assert "cannot bind conditions or the login" in output
+    assert ("not-as-reviewed" if edited else "12 changed") in output
 
 
 def test_old_state_is_compared_and_its_due_handler_runs(site):

@@ -146,3 +146,39 @@ def test_unwritable_state_is_reported_and_the_handler_still_runs(site):
     site.playbook(CONF, RESTART)
     assert "may be lost" in site.apply("--state-file", "site.yml/state.json")
     assert site.read("log") == "r"
+
+
+@pytest.mark.parametrize(
+    "keys", [{}, {"for_each": [1]}, {"ignore_errors": True}], ids=["plain", "loop", "ignored"]
+)
+@pytest.mark.parametrize(
+    "cause",
+    [
+        sh("touch conf; exit 1", unless=["test", "-e", "conf"]),
+        {"changed_when": "result.rc == 1", **sh("[ -e conf ] || { touch conf; exit 1; }")},
+    ],
+    ids=["guard", "changed_when"],
+)
+def test_task_that_changed_and_then_failed_leaves_the_handler_due(site, cause, keys):
+    site.playbook({"name": "conf", **cause, **keys}, RESTART)
+    output = site.apply("--output", "json", code=int("ignore_errors" not in keys))
+    assert '"partly_applied":true' in output
+    assert site.read("log") is None
+    site.apply()
+    assert site.read("log") == "r"
+
+
+@pytest.mark.parametrize(
+    "cause",
+    [
+        {"file": {"dest": "conf", "content": "bad", "validate": ["false", "%s"]}},
+        {"changed_when": "result.rc == 0", **sh("false")},
+    ],
+)
+def test_task_that_failed_without_a_change_leaves_nothing_due(site, cause):
+    site.write("conf", "new")
+    site.playbook({"name": "conf", **cause}, RESTART)
+    site.apply(code=1)
+    site.playbook(CONF, RESTART)
+    site.apply()
+    assert site.read("log") is None

@@ -236,3 +236,15 @@ def test_become_user_is_bound(site):
     assert "DAEMON" not in output
     site.edit("site.yml", "daemon", "nobody")
     assert "NOBODY" in apply(site, "-v")
+
+
+def test_linked_folder_in_the_source_of_a_plugin_is_bound(site):
+    use_plugin(site)
+    site.write("library/more", "reviewed")
+    (site.folder / "media/films/linked").symlink_to(site.folder / "library")
+    (site.folder / "library/loop").symlink_to(site.folder / "media/films")
+    save(site)
+    site.write("library/more", "replaced")
+    apply(site, code=3)
+    site.write("library/more", "reviewed")
+    apply(site)

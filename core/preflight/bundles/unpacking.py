@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import shutil
+import socket
 from collections.abc import Sequence
 from pathlib import Path
 from tempfile import mkdtemp
@@ -60,7 +61,7 @@ def open_bundle(
                 raise ConfigError(f"the bundle has no {PLAN_NAME}")
         except ConfigError as exc:
             raise ConfigError(f"{path}: {exc}") from exc
-        plan = _decode_any_plan(bundle.read(PLAN_NAME), path)
+        plan, is_legacy = _decode_any_plan(bundle.read(PLAN_NAME), path)
         home = state / slug(manifest.target.name)
         content = _claim_directory(home)
         try:
@@ -73,6 +74,8 @@ def open_bundle(
     start.mkdir(parents=True, exist_ok=True)
     target = manifest.target
     host = Host(name=target.name, address=target.address, transport="local", groups=plan.groups)
+    if is_legacy:  # in 1.0, the templates of a bundle name the machine that applies it
+        host = msgspec.structs.replace(host, template_name=socket.gethostname())
     secrets = {
         name: SecretFile(file=str(content / file)) for name, file in manifest.secrets.items()
     }
@@ -114,8 +117,9 @@ def _claim_directory(home: Path) -> Path:
     return content
 
 
-def _decode_any_plan(data: bytes, path: Path) -> BundledPlan:
+def _decode_any_plan(data: bytes, path: Path) -> tuple[BundledPlan, bool]:
     try:
-        return read_legacy_plan(data) if is_legacy_plan(data) else decode_plan(data)
+        is_legacy = is_legacy_plan(data)
+        return read_legacy_plan(data) if is_legacy else decode_plan(data), is_legacy
     except ConfigError as exc:
         raise ConfigError(f"{path}: {exc}") from exc

@@ -162,7 +162,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     ``difference`` is a digest of the changes that a dry run found, which an apply compares with its
     own. ``secrets`` names the secrets that the task received. In an apply, ``given`` holds a digest
     of each param, keyed with the project's key. ``needs_restart`` says whether the machine must
-    restart, and is absent if the task cannot tell.
+    restart, and is absent if the task cannot tell. ``partly_applied`` marks a task that is known to
+    have changed the target although its status is not ``changed``.
     """
 
     status: Status
@@ -178,6 +179,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     difference: str = ""
     secrets: list[str] = []
     given: dict[str, str] = {}
+    partly_applied: bool = False
     needs_restart: bool | None = None
 
 

@@ -18,7 +18,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
 from pathlib import Path
-from typing import TYPE_CHECKING, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, ParamSpec, TypeVar
 
 from preflight.interfaces.digest_cache import (
     TIMESTAMP_RESOLUTION_S,
@@ -40,6 +40,16 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _cancelled: ContextVar[threading.Event] = ContextVar("cancelled")
+
+
+class Coverage(NamedTuple):
+    """What the digest of a folder covers besides names and contents."""
+
+    modes: bool = False  # whether each file is executable
+    links: bool = False  # the content of linked folders
+
+
+_CONTENT = Coverage()
 
 
 async def hash_in_thread(work: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
@@ -120,16 +130,18 @@ def file_digest(path: Path) -> str:
     return digest
 
 
-def source_digest(path: Path) -> str:
+def source_digest(path: Path, coverage: Coverage = _CONTENT) -> str:
     """Return the digest of a file or a whole folder, or :data:`UNREADABLE`. Blocks."""
-    digest = _digest(str(path))
+    digest = _digest(str(path), coverage)
     DIGESTS.save()
     return digest
 
 
-async def hash_source(path: Path) -> str:
+async def hash_source(path: Path, coverage: Coverage = _CONTENT) -> str:
     """Return :func:`source_digest`, using a thread for folders and large files."""
-    return await hash_in_thread(source_digest, path) if _is_large(path) else source_digest(path)
+    if _is_large(path):
+        return await hash_in_thread(source_digest, path, coverage)
+    return source_digest(path, coverage)
 
 
 def folder_snapshot(folder: Path, snapshots: dict[Path, str]) -> str:
@@ -147,21 +159,27 @@ def _is_large(path: Path) -> bool:
     return False
 
 
-def _digest(path: str) -> str:
+def _digest(path: str, coverage: Coverage, outer: tuple[str, ...] = ()) -> str:
+    """Hash a file or folder. ``outer`` holds the real paths of the folders that lead to it."""
     try:
         status = os.stat(path)
-        return _folder_digest(path) if stat.S_ISDIR(status.st_mode) else DIGESTS.of(path, status)
+        if stat.S_ISDIR(status.st_mode):
+            return _folder_digest(path, coverage, outer)
+        is_executable = coverage.modes and bool(outer) and status.st_mode & stat.S_IXUSR
+        return DIGESTS.of(path, status) + (" executable" if is_executable else "")
     except (OSError, ValueError):
         return UNREADABLE
 
 
-def _folder_digest(folder: str) -> str:
-    """Hash the names and contents in a tree. Links to folders are not followed."""
-    digest = hashlib.sha256()
+def _folder_digest(folder: str, coverage: Coverage, outer: tuple[str, ...]) -> str:
+    digest, outer = hashlib.sha256(), (*outer, os.path.realpath(folder))
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         if entry.name in IGNORED_FOLDERS:
             continue
         is_folder_link = entry.is_symlink() and os.path.isdir(entry)
-        content = f"link {Path(entry).readlink()}" if is_folder_link else _digest(entry.path)
+        if is_folder_link and (not coverage.links or os.path.realpath(entry) in outer):
+            content = f"link {Path(entry).readlink()}"
+        else:
+            content = _digest(entry.path, coverage, outer)
         digest.update(os.fsencode(f"{entry.name}\0{content}\0"))
     return f"folder {digest.hexdigest()}"

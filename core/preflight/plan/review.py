@@ -8,10 +8,13 @@ from typing import NamedTuple
 
 import msgspec
 
-VERSION = 2
-"""Version 1 covered only masked params and diffs, and did not list unticked changes."""
+VERSION = 3
+"""Version 2 did not cover conditions, the order of tasks, the login, or the modes of sources.
 
-_FINGERPRINT = re.compile(r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)")
+Version 1 covered only masked params and diffs, and did not list unticked changes.
+"""
+
+_FINGERPRINT = re.compile(r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d))?")
 
 
 class Fingerprint(NamedTuple):
@@ -26,15 +29,18 @@ class Fingerprint(NamedTuple):
     inputs: str
     diff: str
     unchecked: int
+    version: int = VERSION
 
     def __str__(self) -> str:
-        return f"{self.key_id}.{self.inputs}.{self.diff}.{self.unchecked:x}"
+        return f"{self.key_id}.{self.inputs}.{self.diff}.{self.unchecked:x}.v{self.version}"
 
     @classmethod
     def parse(cls, text: str) -> Fingerprint | None:
         """Parse a fingerprint. Return ``None`` for one of version 1."""
         match = _FINGERPRINT.fullmatch(text)
-        return cls(match[1], match[2], match[3], int(match[4], 16)) if match else None
+        if match is None:
+            return None
+        return cls(match[1], match[2], match[3], int(match[4], 16), int(match[5] or 2))
 
 
 class Review(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,10 +61,15 @@ class Review(msgspec.Struct, frozen=True, kw_only=True):
 
     def warnings(self) -> list[str]:
         """Return a warning if the review, or the check behind it, is in the old format."""
-        fingerprints = (text for tasks in self.approved.values() for text in tasks.values())
-        if self.version >= VERSION and all(map(Fingerprint.parse, filter(None, fingerprints))):
+        texts = (text for tasks in self.approved.values() for text in tasks.values() if text)
+        parsed = map(Fingerprint.parse, texts)
+        version = min([self.version, *(found.version if found else 1 for found in parsed)])
+        if version >= VERSION:
             return []
+        unbound = "conditions or the login"
+        if version == 1:
+            unbound = "script files, secrets, plugins, become, or tasks whose check failed"
         return [
-            "this review was saved by an older version and cannot bind script files, secrets, "
-            "plugins, become, or tasks whose check failed; run check --save again to cover them"
+            f"this review was saved by an older version and cannot bind {unbound}; "
+            "run check --save again to cover them"
         ]

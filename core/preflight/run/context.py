@@ -44,6 +44,9 @@ class Modules(Protocol):
 class StateStore(Protocol):
     """The record of unfinished work, in this process or in the main process."""
 
+    tracked_tasks: frozenset[str]
+    """The keys of the tasks for which :meth:`before_change` has an effect."""
+
     async def before_change(self, target: str, task: str) -> None:
         """Durably record that ``task`` is about to make a change, if a later run must know."""
         ...
@@ -89,6 +92,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
 class TargetContext(RunContext, frozen=True, kw_only=True):
     """The context of one connected target; ``scope`` is its template scope."""
 
+    host: Host
     target: Target
     modules: Modules
     scope: Scope

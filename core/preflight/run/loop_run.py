@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import Literal, cast
+from typing import Literal, NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
 from preflight.events import (
@@ -22,6 +22,7 @@ from preflight.events import (
     to_json,
 )
 from preflight.interfaces.module import (
+    Args,
     Item,
     ItemResult,
     ItemsModule,
@@ -43,6 +44,15 @@ _PLANNED_CHARS = 8 * 1024 * 1024  # limit on the diffs kept between check and ap
 _PROGRESS_S = 0.1  # minimum interval between progress events
 
 PendingStatus = Literal["waiting", "due"]
+
+
+class FailedApply(NamedTuple):
+    """An item whose apply failed. ``checked`` is the hash of the changes that it had needed."""
+
+    args: Args
+    ctx: TaskContext
+    checked: int
+    error: PreflightError
 
 
 class LoopRun:
@@ -79,6 +89,8 @@ class LoopRun:
         self._reported_count = -1
         self.statuses: list[Status | PendingStatus] = ["waiting"] * len(self._items)
         self.first_failure: tuple[str, PreflightError] | None = None  # label and error
+        self._checked: dict[int, int] = {}
+        self._failed_applies: list[tuple[int, PreflightError]] = []
         self._needs_restart: dict[int, bool | None] = {}
 
     @property
@@ -105,6 +117,12 @@ class LoopRun:
     async def apply(self, module: Module) -> None:
         """Apply every item that needs it."""
         await self._run_phase("apply", module, "due")
+
+    def failed_applies(self) -> Iterator[FailedApply]:
+        """Yield the items that failed during the apply phase."""
+        for index, error in self._failed_applies:
+            args, ctx = self._items.args(index), self._context_for(index)
+            yield FailedApply(args, ctx, self._checked[index], error)
 
     def skip_remaining(self, reason: Reason) -> None:
         """Skip all items that need a change, because the review does not allow it."""
@@ -206,6 +224,7 @@ class LoopRun:
             result.provisional or (result.needs_change and not result.failure)
         ):
             self.statuses[index] = "due"
+            self._checked[index] = hash(tuple(result.changes))
             self._planned_chars += sum(len(f"{change.before}{change.after}") for change in changes)
             if changes and self._planned_chars <= _PLANNED_CHARS:
                 self._planned[index] = changes
@@ -221,6 +240,7 @@ class LoopRun:
     def _handle_apply(self, result: ItemResult) -> None:
         planned = self._planned.pop(result.index, [])
         if result.failure is not None:
+            self._failed_applies.append((result.index, result.failure))
             self._fail(result.index, result.failure)
         elif not result.changed or (result.check is not None and not result.check.needs_change):
             self._finish_item(result.index, "ok", message=result.message)

@@ -7,7 +7,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, Reason
+from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
 from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
@@ -117,11 +117,21 @@ class CommandModule:
         finally:
             if finished and spec.register:
                 results.commands[index] = finished[0]
+            if finished and self._reports_change(index, finished[0]):
+                ctx.on_changed()
         if spec.failed_when is not None and results.evaluate(spec.failed_when, index, finished[0]):
             raise ModuleError(f"{applied.message} (failed_when: {spec.failed_when})")
         if spec.changed_when is None:
             return applied
         return replace(applied, changed=results.evaluate(spec.changed_when, index, finished[0]))
+
+    def _reports_change(self, index: int, command: ExecResult) -> bool:
+        """Evaluate ``changed_when`` even for a failed command, whose repetition may not say so."""
+        condition = self._spec.changed_when
+        try:
+            return condition is not None and self._results.evaluate(condition, index, command)
+        except PreflightError:
+            return True
 
 
 def absent_results(tasks: Sequence[TaskSpec], earlier: Mapping[str, str]) -> dict[str, Result]:

@@ -53,6 +53,7 @@ class RetryingModule:
                 check = await self._module.check(args, ctx)
                 if not check.needs_change:
                     return ApplyResult(message=check.message, needs_restart=check.needs_restart)
+                ctx.authorize(ctx, check.changes, check.message)
             attempted = True
             return await self._module.apply(args, ctx)
 

@@ -139,6 +139,7 @@ class TargetRun:
                 )
                 target_context = TargetContext(
                     **asdict(self._context),
+                    host=self._plan.host,
                     target=target,
                     modules=modules,
                     scope=scope,

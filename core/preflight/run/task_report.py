@@ -44,6 +44,7 @@ class TaskReport:
         self.difference = ""
         self.has_changed = False
         self.needs_restart: bool | None = None
+        self._made_change = False
 
     @property
     def name(self) -> str:
@@ -68,6 +69,10 @@ class TaskReport:
         if self._context.digests is not None:
             self.param_digests |= self._context.digests.of(args)
         self._display_params = display_params(args, self._context.mask)
+
+    def note_change(self) -> None:
+        """Record that the target has changed, whatever the task's status will be."""
+        self._made_change = True
 
     def started(self, phase: Phase) -> None:
         """Flush the previous phase's output and emit ``task_started``."""
@@ -109,6 +114,7 @@ class TaskReport:
                 difference=self.difference if self._context.dry_run else "",
                 secrets=list(self._secrets),
                 given=self.param_digests,
+                partly_applied=self._made_change and status != "changed",
                 needs_restart=self.needs_restart,
             )
         )

@@ -4,20 +4,46 @@ from __future__ import annotations
 
 import hashlib
 import hmac
-from collections.abc import Collection, Mapping
+import re
+from collections.abc import Collection, Mapping, Sequence
+from functools import cache
 from pathlib import Path
-from typing import NoReturn
+from typing import NoReturn, cast
+
+import msgspec
 
 from preflight.errors import PreflightError, Reason
+from preflight.events import Change
 from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
-from preflight.interfaces.sources import UNREADABLE, hash_source, source_digest
-from preflight.plan.review import Fingerprint
+from preflight.interfaces.sources import UNREADABLE, Coverage, hash_source, source_digest
+from preflight.plan.review import VERSION, Fingerprint
+from preflight.project.playbook.model import COMMAND_MODULES
+from preflight.project.playbook.used_vars import texts_of, used_vars
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
 from preflight.run.state.digests import canonical_json
 from preflight.run.task_inputs import TaskInputs
 
 _CHECK_AGAIN = "check and review it again"
+_ATTRIBUTE = re.compile(r" \([^()]*\)$")  # as in the path "/etc/motd (mode)"
+
+# An approval binds every field of a task, of its actions and of its host, except these.
+_EXEMPT_IN_TASK = frozenset(
+    {
+        *("name", "id", "file", "line"),  # labels; the key identifies the task
+        "tags",  # they select tasks, and the review holds the selection
+        *("params", "for_each", "become"),  # bound after rendering, without the password
+        "known",  # the declarations of an action's inputs, whose effect is in the params
+    }
+)
+_EXEMPT_IN_HOST = frozenset(
+    {
+        *("password", "private_key", "private_key_passphrase"),  # they only prove the login
+        *("known_hosts_file", "ca_file"),  # paths that differ between controllers
+        *("vars", "groups"),  # they take effect through templates
+        *("platform", "mac", "timeout"),  # they do not affect a task
+    }
+)
 
 
 class ReviewError(PreflightError):
@@ -28,8 +54,8 @@ class TaskReview:
     """The review of one task on one target. It does nothing in an apply without a review.
 
     Call :meth:`bind`, then :meth:`record_check` for each item, then :meth:`authorize` before the
-    apply and :meth:`confirm` after it. ``secrets`` grows by the name of each secret that the task
-    uses.
+    apply and :meth:`confirm` after it. Every later inspection that leads to a change passes
+    :meth:`_authorize_changes`. ``secrets`` grows by the name of each secret that the task uses.
     """
 
     def __init__(
@@ -45,6 +71,10 @@ class TaskReview:
         approved: Mapping[str, str] = review.approved.get(target, {}) if review else {}
         self._approval = approved.get(inputs.spec.key)
         self._expected = Fingerprint.parse(self._approval or "")
+        self._version = self._expected.version if self._expected else VERSION
+        is_current, is_plugin = self._version >= 3, inputs.module.executable is not None
+        # Built-in modules do not follow links to folders.
+        self._coverage = Coverage(modes=is_current, links=is_current and is_plugin)
         self._needs_key = False
         self._input_digests: list[str] = []
         self._source_digests: dict[str, str] = {}
@@ -52,6 +82,9 @@ class TaskReview:
         self._diffs: dict[int, str] = {}
         self._unchecked: set[int] = set()
         self._version_1_args: dict[int, object] = {}
+        self._shown: dict[int, dict[tuple[str, str], str]] = {}  # see _summarize
+        self._shown_paths: set[str] = set()
+        self._provisional: set[int] = set()
 
     @property
     def fingerprint(self) -> str:
@@ -68,16 +101,11 @@ class TaskReview:
         """
         if not ctx.dry_run and self._approval is None:
             return
+        ctx.authorize = self._authorize_changes
         inputs, spec, module = self._inputs, self._inputs.spec, self._inputs.module
         secrets: dict[str, None] = {}
         scope = inputs.scope
-        settings = spec.timeout, spec.retries, spec.concurrency, spec.tolerates_failure
-        become = ctx.become and ctx.become.user
-        # Groups take effect only through templates, which are hashed after rendering.
-        target = {name: value for name, value in scope.target.items() if name != "groups"}
-        digests = [_sha256(canonical_json([spec.module, settings, become, target]))]
-        if spec.handles_result:
-            digests.append(self._digest(spec.changed_when, spec.failed_when, spec.read_only))
+        digests = [self._definition(ctx)] if self._version >= 3 else self._version_2_definition(ctx)
         if module.executable is not None:
             config = render(module.config, self._context.scope.tracking_secrets(secrets))
             digests.append(self._digest(await hash_source(module.executable), config))
@@ -89,7 +117,9 @@ class TaskReview:
                 self._version_1_args[index] = self._version_1_digest(args) if is_loop else args
             for param, name in sorted(inputs.sources(args)):
                 if name not in self._source_digests:
-                    self._source_digests[name] = await hash_source(inputs.resolve(name))
+                    self._source_digests[name] = await hash_source(
+                        inputs.resolve(name), self._coverage
+                    )
                 digests.append(self._source_digests[name])
                 if param in module.templates:
                     digests.append(self._digest(await inputs.content(param, name, render_text)))
@@ -107,6 +137,11 @@ class TaskReview:
         if index not in self._unchecked:
             return
         self._unchecked.remove(index)
+        if isinstance(result, ItemResult) and result.provisional:
+            self._provisional.add(index)
+        if self._review is not None and result.needs_change:
+            self._shown[index] = _summarize(result.changes, result.message)
+            self._shown_paths.update(_ATTRIBUTE.sub("", change.path) for change in result.changes)
         if result.needs_change and self._is_version_1:
             args = self._version_1_args[index]
             self._diffs[index] = self._version_1_digest(args, result.changes, result.message)
@@ -148,15 +183,60 @@ class TaskReview:
                 problem = f"{name} changed while the plugin was using it"
                 raise PreflightError(Reason.UNKNOWN_OUTCOME, f"{problem}: {_CHECK_AGAIN}")
 
+    def _authorize_changes(self, ctx: TaskContext, changes: Sequence[Change], message: str) -> None:
+        """Raise :class:`ReviewError` unless the approved check of the item showed ``changes``."""
+        index, expected = ctx.item_index, self._expected
+        was_checked = not expected.unchecked >> index & 1 if expected else bool(self._approval)
+        if not was_checked or self._inputs.spec.module in COMMAND_MODULES:
+            return  # the review showed the task itself, without a diff
+        shown = self._shown.get(index, {})
+        for (path, after), before in _summarize(changes, message).items():
+            # The task's own failed attempt, or its earlier items, may have altered the object.
+            if (path, after) in shown and (ctx.after_failure or shown[path, after] == before):
+                continue
+            if index in self._provisional and _ATTRIBUTE.sub("", path) in self._shown_paths:
+                continue
+            self._provisional.clear()  # a difference is no longer known to be the task's own work
+            _refuse(f"{path or 'the target'} needs a change that the review did not show")
+
+    def _definition(self, ctx: TaskContext) -> str:
+        """Hash the task as it is written, the variables of its conditions, and its login."""
+        spec, context = self._inputs.spec, self._context
+        # What remains are the conditions, and the inputs of actions, which they can read.
+        unrendered = msgspec.structs.replace(spec, name="", params={}, become=None)
+        try:
+            variables = used_vars(context.scope.vars, texts_of(unrendered))
+        except PreflightError:  # an invalid template, which fails the task only if it is used
+            variables = context.scope.vars
+        return self._digest(
+            _fields(spec, _EXEMPT_IN_TASK),
+            variables,
+            _fields(context.host, _EXEMPT_IN_HOST),
+            context.target.account.uid,  # ssh_config can choose the user too
+            ctx.become and ctx.become.user,
+        )
+
+    def _version_2_definition(self, ctx: TaskContext) -> list[str]:
+        spec = self._inputs.spec
+        settings = spec.timeout, spec.retries, spec.concurrency, spec.tolerates_failure
+        become = ctx.become and ctx.become.user
+        target = msgspec.structs.replace(self._context.host, template_name="").names()
+        del target["groups"]
+        digests = [_sha256(canonical_json([spec.module, settings, become, target]))]
+        if spec.handles_result:
+            digests.append(self._digest(spec.changed_when, spec.failed_when, spec.read_only))
+        return digests
+
     @property
     def _is_version_1(self) -> bool:
         return self._approval is not None and self._expected is None
 
     async def _has_changed(self, name: str) -> bool:
-        return await hash_source(self._inputs.resolve(name)) != self._source_digests[name]
+        digest = await hash_source(self._inputs.resolve(name), self._coverage)
+        return digest != self._source_digests[name]
 
     def _verify_source(self, name: str, path: Path) -> None:
-        if source_digest(path) != self._source_digests.get(name, UNREADABLE):
+        if source_digest(path, self._coverage) != self._source_digests.get(name, UNREADABLE):
             _refuse(f"{name} has changed since the review")
 
     def _compare_inputs(self, expected: Fingerprint) -> Fingerprint:
@@ -170,7 +250,10 @@ class TaskReview:
             )
         actual = self._fingerprint(key, expected.unchecked)
         if actual.inputs != expected.inputs:
-            _refuse("the task, or a file, secret or plugin it uses, has changed since the review")
+            _refuse(
+                "the task, its login, or a file, secret or plugin it uses, has changed since "
+                "the review"
+            )
         return actual
 
     def _fingerprint(self, key: bytes, unchecked: int) -> Fingerprint:
@@ -189,6 +272,33 @@ class TaskReview:
 
     def _version_1_digest(self, *values: object) -> str:
         return _sha256(self._mask(canonical_json(values).decode()).encode())
+
+
+def _fields(value: object, exempt: Collection[str]) -> object:
+    """Return a struct's fields, without defaults: a new field must not void saved reviews."""
+    if isinstance(value, tuple):
+        return [_fields(member, exempt) for member in cast("tuple[object, ...]", value)]
+    if not isinstance(value, msgspec.Struct):
+        return value
+    names, defaults = value.__struct_fields__, _defaults(type(value))
+    pairs = ((name, getattr(value, name)) for name in names if name not in exempt)
+    return {name: _fields(field, exempt) for name, field in pairs if field != defaults[name]}
+
+
+@cache
+def _defaults(kind: type[msgspec.Struct]) -> dict[str, object]:
+    return {
+        field.name: field.default_factory() if callable(field.default_factory) else field.default
+        for field in msgspec.structs.fields(kind)
+    }
+
+
+def _summarize(changes: Sequence[Change], message: str) -> dict[tuple[str, str], str]:
+    """Map the path and new value of each change to its old value. Values are hashed."""
+    return {
+        (change.path, _sha256(canonical_json(change.after))): _sha256(canonical_json(change.before))
+        for change in changes or [Change(path="", after=message)]
+    }
 
 
 def _refuse(problem: str) -> NoReturn:

@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from contextlib import suppress
+from dataclasses import replace
 from typing import cast
 
 from preflight.control import Scope as CancelScope
@@ -25,9 +26,10 @@ from preflight.run.context import TargetContext
 from preflight.run.dry_run import changed_paths, classify_failure
 from preflight.run.locks import lock_resources, machine_id
 from preflight.run.loop_items import first_args
-from preflight.run.loop_run import LoopRun
+from preflight.run.loop_run import FailedApply, LoopRun
 from preflight.run.results import CommandModule, TaskResults
 from preflight.run.retries import RetryingModule
+from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.task_inputs import TaskInputs
 from preflight.run.task_report import TaskReport
 from preflight.run.task_review import ReviewError, TaskReview
@@ -202,6 +204,7 @@ class TaskRun:
             run_has_secrets=context.has_secrets,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=self._finished_items is not None,
+            on_changed=self.report.note_change,
         )
         return module, ctx
 
@@ -233,7 +236,12 @@ class TaskRun:
         await self._begin_apply()
         async with lock_resources(ctx.machine, check.resources, ctx.note) as contended:
             ctx.checked_state = check.state if check.reusable and not contended else None
-            applied = await module.apply(args, ctx)
+            try:
+                applied = await module.apply(args, ctx)
+            except PreflightError as exc:
+                checked = hash(tuple(check.changes))
+                await self._detect_change([FailedApply(args, ctx, checked, exc)])
+                raise
         self.report.needs_restart = applied.needs_restart
         await self._review.confirm()
         status = "changed" if applied.changed else "ok"
@@ -280,6 +288,7 @@ class TaskRun:
         if items.needs_apply:
             await self._begin_apply()
             await items.apply(module)
+            await self._detect_change(items.failed_applies())
             await self._review.confirm()
         return self._finish_loop(items)
 
@@ -303,6 +312,23 @@ class TaskRun:
         if self._context.state is not None:
             await self._context.state.before_change(self._context.target.name, self._spec.key)
         self.report.started("apply")
+
+    async def _detect_change(self, failures: Iterable[FailedApply]) -> None:
+        """Check again after a failure, if a later run must know whether the target has changed."""
+        spec, state = self._spec, self._context.state
+        if state is None or spec.key not in state.tracked_tasks or spec.changed_when is not None:
+            return
+        module = self._context.modules.get(spec.module)
+        for args, ctx, checked, error in failures:
+            if isinstance(error, ReviewError) or error.reason in INTERRUPTED:
+                continue
+            quiet = replace(ctx, output=lambda *_: None, after_failure=False)
+            with suppress(PreflightError):
+                check = await module.check(args, quiet)
+                if check.needs_change and hash(tuple(check.changes)) == checked:
+                    continue
+            self.report.note_change()
+            return
 
     def _skip_unapproved(self, refusal: ReviewError) -> Status:
         """Skip the task, and its remaining items, because the review does not allow the change."""

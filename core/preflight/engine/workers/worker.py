@@ -99,7 +99,7 @@ class _MainProcess:
 
     def __init__(self, tracked_tasks: frozenset[str], send: Send) -> None:
         self.send = send
-        self._tracked_tasks = tracked_tasks
+        self.tracked_tasks = tracked_tasks
         self._replies: dict[Call, asyncio.Future[object]] = {}
 
     async def call(self, method: Method, target: str, task: str = "", limit: int = 0) -> object:
@@ -116,7 +116,7 @@ class _MainProcess:
             future.set_result(reply.result)
 
     async def before_change(self, target: str, task: str) -> None:
-        if task in self._tracked_tasks:
+        if task in self.tracked_tasks:
             await self.call("before_change", target, task)
 
     async def claim(self, target: str, handler: str) -> bool:

@@ -131,7 +131,9 @@ class StateModule(ABC, Generic[P, S]):
         diff = self.diff(params, state)
         if not diff.changes:
             return ApplyResult(message=f"{title}: no further change was needed")
+        ctx.authorize(ctx, diff.changes, diff.message)
         applied = await self.change(params, state, diff, ctx)
+        ctx.on_changed()
         message = applied.message or f"changed {title}"
         if applied.needs_reboot:
             return ApplyResult(message=f"{message}; {REBOOT_NOTE}", needs_restart=True)

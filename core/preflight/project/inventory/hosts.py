@@ -78,12 +78,14 @@ class Host(_HostFields, frozen=True, kw_only=True):
     """An inventory target. Omitted fields are empty, 0 or ``UNSET``; the transport fills them.
 
     ``jump`` lists the jump hosts in connection order. It is ``None`` if unspecified, and empty to
-    force a direct connection. ``timeout`` is in seconds.
+    force a direct connection. ``timeout`` is in seconds. ``template_name`` replaces the name in
+    templates.
     """
 
     port: int = 0
     timeout: float = 0.0
     jump: tuple[Jump | Host, ...] | None = None
+    template_name: str = ""
 
     @property
     def effective_port(self) -> int:
@@ -94,8 +96,8 @@ class Host(_HostFields, frozen=True, kw_only=True):
     def names(self) -> dict[str, object]:
         """Return the ``target`` mapping for templates."""
         return {
-            "name": self.name,
-            "hostname": self.name,
+            "name": self.template_name or self.name,
+            "hostname": self.template_name or self.name,
             "address": self.address,
             "transport": self.transport,
             "port": self.effective_port,

@@ -1,7 +1,7 @@
 """Record task results and ``on_change`` triggers in the state files during a run.
 
-A trigger is written to disk before the change that causes it. It is withdrawn if the change
-fails, and removed when its handler succeeds. While a run works on a target it owns its triggers,
+A trigger is written to disk before the change that causes it. It is withdrawn if the task fails
+without a change, and removed when its handler succeeds. A run owns the triggers of its targets,
 and concurrent runs neither act on them nor remove them. Once the owner has finished the target,
 or has died, the next run to reach the handler claims them.
 
@@ -44,10 +44,10 @@ from preflight.run.state.triggers import Handlers
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
 
-# After these failures the change may have been made, and no later check would notice it.
-_INTERRUPTED = frozenset(
+INTERRUPTED = frozenset(
     {Reason.UNKNOWN_OUTCOME, Reason.TARGET_UNREACHABLE, Reason.TIMEOUT, Reason.PLUGIN_CRASHED}
 )
+"""The failures after which a change may have been made, and may still be under way."""
 
 
 @dataclass
@@ -103,7 +103,6 @@ class StateRecorder:
             if "creates" in task.params
         }
         self.tracked_tasks = frozenset([*self._handlers.by_cause, *self._creates])
-        """The keys of the tasks for which :meth:`before_change` has an effect."""
         self._owner = f"{run_id}/{secrets.token_hex(4)}"  # --run-id may reuse the id of a dead run
         self._is_active = is_active
         self._emit = emit
@@ -178,11 +177,12 @@ class StateRecorder:
         # once the earlier changes are made, so a review has to show its handlers.
         is_undecided = event.status == "ignored" and not self._tasks[event.task].tolerates_failure
         is_undecided |= event.reason == Reason.UNKNOWN_VALUE
-        is_interrupted = event.status == "cancelled" or event.reason in _INTERRUPTED
+        is_interrupted = event.status == "cancelled" or event.reason in INTERRUPTED
+        is_partial = isinstance(event, TaskFinished) and event.partly_applied
         if event.status == "changed" or is_undecided:
             progress.due.update(handlers)
             progress.maybe_changed.add(event.task)
-        elif is_interrupted and event.task in progress.applying:
+        elif is_partial or (is_interrupted and event.task in progress.applying):
             progress.maybe_changed.add(event.task)
 
     def _finish_task(self, event: TaskFinished) -> None:

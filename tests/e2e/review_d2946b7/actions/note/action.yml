@@ -1,0 +1,1 @@
+{inputs: {text: {}}, tasks: [{file: {dest: out/note, content: "{{ text }}"}}]}

@@ -1,0 +1,14 @@
+tasks:
+  - {name: tool, file: {dest: out/tool, content: "#!/bin/sh\nexit 1\n", mode: "0755"}}
+  - {name: unchecked, shell: {cmd: touch, args: [out/unchecked], unless: [out/tool]}}
+  - {name: conf, file: {dest: out/conf, src: source.txt}}
+  - {name: folder, directory: {path: out/folder}}
+  - {name: lines, for_each: [a, b], file_line: {path: lines.txt, line: "{{ item }}"}}
+  - {name: files, for_each: [a, b], file: {dest: "out/{{ item }}", content: x}}
+  - {name: once, shell: {cmd: touch, args: [out/once], creates: out/once}}
+  - {name: satisfied, file: {dest: satisfied.txt, content: "ok\n"}}
+  - {name: restart, on_change: [conf], tags: [late], shell: {cmd: touch, args: [out/restarted]}}
+  - {name: films, sync: {src: films, dest: out/films}}
+  - {name: probe, register: disk, changed_when: "disk.rc == 0", shell: {cmd: "true"}}
+  - {name: guarded, when: "disk.rc == 0", shell: {cmd: touch, args: [out/guarded]}}
+  - {name: note, uses: note, with: {text: hello}}

@@ -1,0 +1,113 @@
+"""Whatever causes another inspection, only the changes that the review showed are made."""
+
+import json
+import os
+
+import pytest
+
+from tests.support.site import Site, sh
+
+VALIDATOR = "#!/bin/sh\n[ -e {site}/failed ] && exit 0\ntouch {site}/failed\n{action}\nexit 1\n"
+LOOPS = [{}, {"for_each": [1]}]
+
+
+@pytest.fixture
+def site(tmp_path):
+    return Site(tmp_path)
+
+
+def save(site):
+    return site.run("check", "site.yml", "--save", "seen.json")
+
+
+def apply(site, code=0):
+    return site.run("apply", "--reviewed", "seen.json", code=code)
+
+
+def validated(site, action):
+    """Return a task whose first attempt runs ``action`` and fails."""
+    script = site.write("validate", VALIDATOR.format(site=site.folder, action=action))
+    file = {"dest": "out", "content": "new", "validate": ["sh", str(script), "%s"]}
+    return {"retries": 1, "file": file}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("loop", LOOPS)
+def test_retry_repeats_the_approved_change(site, loop):
+    site.playbook(validated(site, "true") | loop)
+    save(site)
+    apply(site)
+    assert site.read("out") == "new"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("loop", LOOPS)
+def test_retry_makes_no_other_change(site, loop):
+    out = site.write("out", "old")
+    out.chmod(0o644)
+    task = validated(site, f"chmod 640 {out}") | loop
+    task["file"]["mode"] = "0644"
+    site.playbook(task)
+    save(site)
+    assert "did not show" in apply(site, code=3)
+    assert site.read("out") == "old"
+
+
+def test_item_that_is_checked_again_may_change_the_paths_that_were_shown(site):
+    for name in ("first/a", "second/a", "second/b", "second/extra"):
+        site.write(name, "")
+    site.write("out/old", "")
+    sync = {"src": "{{ item }}", "dest": f"{site.folder}/out", "delete": True}
+    site.playbook({"for_each": ["second", "first"], "sync": sync})
+    save(site)
+    apply(site)
+    assert os.listdir(site.folder / "out") == ["a"]
+
+
+def test_item_that_is_checked_again_changes_no_path_that_was_not_shown(site):
+    site.write("kept/sub/x", "")
+    path = str(site.folder / "{{ item[0] }}")
+    items = [["kept", "absent"], ["kept/sub", "present"]]
+    site.playbook({"for_each": items, "directory": {"path": path, "ensure": "{{ item[1] }}"}})
+    save(site)
+    assert "kept/sub needs a change that the review did not show" in apply(site, code=3)
+
+
+@pytest.mark.parametrize(
+    ("change", "code"),
+    [
+        (("site.yml", "disk.rc == limit", "true"), 3),
+        (("site.yml", '"limit": 1', '"limit": 0'), 3),
+        (("site.yml", '"barrier": false', '"barrier": true'), 3),
+        (("preflight.yml", '"transport"', '"username": "other", "transport"'), 3),
+        (("site.yml", '"unused": 1', '"unused": 2'), 0),
+        (("site.yml", '"tags": []', '"tags": ["new"]'), 0),
+        (("preflight.yml", '"transport"', '"mac": "02:00:00:00:00:01", "transport"'), 0),
+    ],
+)
+def test_whole_task_and_its_login_are_bound_except_the_exemptions(site, change, code):
+    probe = {"register": "disk", **sh("true")}
+    wipe = {"name": "wipe", "when": "disk.rc != limit or disk.rc == limit", "barrier": False}
+    site.playbook(probe, {**wipe, "tags": [], **sh("touch wiped")}, vars={"limit": 1, "unused": 1})
+    save(site)
+    site.edit(*change)
+    apply(site, code)
+    assert (site.read("wiped") is None) == bool(code)
+
+
+def test_condition_of_an_enclosing_action_is_bound(site):
+    site.write("actions/wipe/action.yml", json.dumps({"tasks": [sh("touch wiped")]}))
+    site.playbook({"register": "disk", **sh("true")}, {"uses": "wipe", "when": "disk.rc == 1"})
+    save(site)
+    site.edit("site.yml", "rc == 1", "rc == 0")
+    apply(site, code=3)
+    assert site.read("wiped") is None
+
+
+def test_executable_bit_of_a_source_is_bound(site):
+    tool = site.write("source/tool", "")
+    site.playbook({"sync": {"src": "source", "dest": f"{site.folder}/out"}})
+    save(site)
+    tool.chmod(0o755)
+    apply(site, code=3)
+    assert site.read("out/tool") is None
