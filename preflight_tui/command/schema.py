@@ -6,7 +6,7 @@ import re
 from argparse import ArgumentParser, Namespace
 from typing import cast
 
-from preflight.modules import PARAMS
+from preflight.modules import BUILTINS
 from preflight.project.inventory.loader import RawProject
 from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook, RawTask
 from preflight.project.schema import schema_of
@@ -74,8 +74,8 @@ def _expand_ignore_case(pattern: str) -> str:
 def _task_schema() -> _Schema:
     """Return the schema of a task, with a property for each built-in module."""
     schema = _with_descriptions(schema_of(RawTask), "tasks")
-    for name, params in PARAMS.items():
-        module_schema = _with_descriptions(schema_of(params), name)
+    for name, builtin in BUILTINS.items():
+        module_schema = _with_descriptions(schema_of(builtin.params), name)
         module_schema["properties"] = {
             key: _or_template(child) for key, child in _properties(module_schema).items()
         }

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from preflight.events import RunStarted, TargetInfo, TargetStarted, encode
-from preflight.modules import PARAMS
+from preflight.modules import BUILTINS
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
@@ -122,7 +122,7 @@ def test_script_is_passed_verbatim(
 ) -> None:
     path = tmp_path / "command.yml"
     path.write_text(playbook(SPECIAL_CHARACTERS, rows), encoding="utf-8")
-    read, problems = read_playbook(path, builtins=PARAMS, find_action=lambda *_: None)
+    read, problems = read_playbook(path, builtins=BUILTINS, find_action=lambda *_: None)
     assert not problems
     assert read.name.startswith("! echo '{ { target.name }}' ")
     assert {task.module: task.when for task in read.tasks} == modules

@@ -13,7 +13,7 @@ import msgspec
 
 from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError, Problem
-from preflight.modules import BUILTINS, is_builtin, params_without
+from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.retry import plan_retry
 from preflight.plugins.discovery import Discovery
@@ -143,9 +143,9 @@ def try_prepare(
 
     discovery = find_plugins(request.plugins)
     names = discovery.names
-    params = params_without(names)
+    builtins = builtins_without(names)
     find = partial(find_action, project=project_folder(folder), remotes=remotes)
-    loaded = attempt(lambda: read_playbook(request.playbook, builtins=params, find_action=find))
+    loaded = attempt(lambda: read_playbook(request.playbook, builtins=builtins, find_action=find))
     if loaded is not None:
         _explain_shadowed_builtins(loaded[1], names)
         problems += [*loaded[1], *invalid_params(loaded[0], names)]

@@ -14,7 +14,7 @@ from preflight.errors import PreflightError, TargetUnreachable
 from preflight.events.last_seen import LastSeenRecorder
 from preflight.events.masking import Secrets
 from preflight.interfaces.target import Target
-from preflight.modules import PARAMS, RESERVED
+from preflight.modules import BUILTINS, RESERVED
 from preflight.plan.secrets import host_secrets
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import Discovery, PluginSearch, discover, search_path
@@ -70,7 +70,7 @@ def read_action(ref: str, project: Path, remotes: Remotes = locate) -> RawAction
     Raises :class:`ConfigError` with all problems.
     """
     find = partial(find_action, project=project, remotes=remotes)
-    return load_action(ref, builtins=PARAMS, find_action=find)
+    return load_action(ref, builtins=BUILTINS, find_action=find)
 
 
 @asynccontextmanager

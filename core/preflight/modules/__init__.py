@@ -12,9 +12,7 @@ from functools import cache
 from types import ModuleType
 from typing import TYPE_CHECKING, TypeVar
 
-if TYPE_CHECKING:  # listing the names must not import these
-    import msgspec
-
+if TYPE_CHECKING:  # listing the names must not import it
     from preflight.modules.support.builtin import Builtin
 
 T = TypeVar("T")
@@ -100,13 +98,11 @@ def reference_text(name: str) -> str:
 
 
 BUILTINS = _LazyMapping((file.removeprefix("windows.") for file in _FILES), _import_builtin)
-PARAMS = _LazyMapping(BUILTINS, lambda name: BUILTINS[name].params)
 
 
-def params_without(plugins: Collection[str]) -> Mapping[str, type[msgspec.Struct]]:
-    """Return the params types of the built-ins that ``plugins`` do not override."""
-    names = (name for name in BUILTINS if is_builtin(name, plugins))
-    return _LazyMapping(names, PARAMS.__getitem__)
+def builtins_without(plugins: Collection[str]) -> Mapping[str, Builtin]:
+    """Return the built-ins that ``plugins`` do not override."""
+    return _LazyMapping((name for name in BUILTINS if is_builtin(name, plugins)), _import_builtin)
 
 
 def is_builtin(module: str, plugins: Collection[str]) -> bool:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from preflight.engine.queries import read_action
 from preflight.errors import ConfigError, Problem
-from preflight.modules import PARAMS
+from preflight.modules import BUILTINS
 from preflight.project.actions import Remotes, find_action
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.root import project_folder
@@ -67,6 +67,6 @@ def _fetch(ref_or_path: str, remotes: Remotes) -> list[Problem]:
     project = project_folder(Path(ref_or_path) if is_playbook else Path.cwd())
     if is_playbook:
         find = partial(find_action, project=project, remotes=remotes)
-        return read_playbook(Path(ref_or_path), builtins=PARAMS, find_action=find)[1]
+        return read_playbook(Path(ref_or_path), builtins=BUILTINS, find_action=find)[1]
     read_action(ref_or_path, project, remotes)
     return []

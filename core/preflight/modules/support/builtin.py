@@ -45,12 +45,16 @@ class Builtin(NamedTuple):
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}
-    """Maps params that it lacks, such as Ansible's, to what should be written instead."""
+    """Maps params that it lacks, separated by spaces, to what should be written instead."""
     trial: Callable[[Machine], Trial | None] | None = None
     """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
     creates_files: bool = False
     """Whether a local task may create the source file of a later one."""
     is_command: bool = False
     """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
+    read_only: bool = False
+    """Whether it never changes anything, so that a retry may repeat it for its result."""
+    expressions: tuple[str, ...] = ()
+    """The params written like ``when``. The module gets a map from each expression to its value."""
     in_bundle: Callable[[Path], Module] | None = None
     """Returns the module to use in a bundle, given the path of the journal of restarts."""

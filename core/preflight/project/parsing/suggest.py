@@ -39,19 +39,37 @@ _SYNONYMS: dict[str, tuple[str, ...]] = {
 }
 
 
+def synonym_in(word: str, known: Iterable[str]) -> str:
+    """Return the name in ``known`` that means the same as ``word``, or an empty string."""
+    return next((name for name in known if word.lower() in _SYNONYMS.get(name, ())), "")
+
+
 def nearest(word: str, known: Iterable[str]) -> str:
-    """Return the best match for ``word`` in ``known``, or an empty string."""
+    """Return the name in ``known`` that ``word`` was likely meant to be, or an empty string."""
     import difflib  # deferred: only needed for errors
 
     names = {name.lower(): name for name in known}
+    if synonym := synonym_in(word, names.values()):
+        return synonym
     lowered = word.lower()
+    same_stem = [
+        name for name in names if name[:3] == lowered[:3] and abs(len(name) - len(word)) < 3
+    ]
     matches = (
-        [candidate for candidate, name in names.items() if lowered in _SYNONYMS.get(name, ())]
-        or difflib.get_close_matches(lowered, names, n=1, cutoff=0.8)
-        or [candidate for candidate in names if len(lowered) > 2 and candidate.startswith(lowered)]
-        or difflib.get_close_matches(lowered, names, n=1, cutoff=0.6)
+        difflib.get_close_matches(lowered, names, n=1, cutoff=0.8)
+        or [name for name in names if len(lowered) > 2 and name.startswith(lowered)]
+        or [name for name in names if _is_one_slip(lowered, name)]
+        or difflib.get_close_matches(lowered, same_stem, n=1, cutoff=0.7)
     )
     return names[matches[0]] if matches else ""
+
+
+def _is_one_slip(word: str, name: str) -> bool:
+    """Return whether one letter is wrong or two are swapped, which a short word's ratio misses."""
+    if len(word) != len(name) or len(word) < 3:
+        return False
+    wrong = [(typed, meant) for typed, meant in zip(word, name, strict=True) if typed != meant]
+    return len(wrong) == 1 or (len(wrong) == 2 and wrong[0] == wrong[1][::-1])
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:

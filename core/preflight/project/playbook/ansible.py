@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator, Mapping
 
 from preflight.project.nested import KeyPath, as_dict, as_list
+from preflight.project.playbook.model import Builtins
 
 
-def _by_name(hints: dict[str, str]) -> dict[str, str]:
+def by_name(hints: Mapping[str, str]) -> dict[str, str]:
+    """Give each name its own entry, where a key lists several names separated by spaces."""
     return {name: hint for names, hint in hints.items() for name in names.split()}
 
 
-MODULE_HINTS = _by_name(
+MODULE_HINTS = by_name(
     {
         "acl": "use 'access' of 'file' or 'directory' on Windows",
         "apt dnf yum": "use 'system_package'",
@@ -45,7 +47,7 @@ MODULE_HINTS = _by_name(
         "win_shell": "use 'powershell'",
     }
 )
-KEYWORD_HINTS = _by_name(
+KEYWORD_HINTS = by_name(
     {
         "always rescue": "'ignore_errors: true' continues after a failure",
         "any_errors_fatal": "run with --fail-fast",
@@ -73,13 +75,27 @@ _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
 _TASK_LISTS = ("tasks", "pre_tasks", "post_tasks", "handlers", "block")
 
 
-def module_hint(key: str, builtins: Collection[str]) -> str:
+def equivalents(builtins: Builtins) -> dict[str, dict[str, str]]:
+    """Map each Ansible module to the built-ins that replace it, with examples of their params."""
+    choices: dict[str, dict[str, str]] = {}
+    for module, builtin in builtins.items():
+        for name, params in by_name(builtin.ansible).items():
+            choices.setdefault(name, {})[module] = params
+    return choices
+
+
+def module_hint(key: str, builtins: Builtins) -> str:
     """Return what to use instead of an Ansible module, or "" if ``key`` is not one."""
     is_qualified = key.startswith(_COLLECTIONS)
     name = key.rpartition(".")[2] if is_qualified else key
     portable = name.removeprefix("win_")
-    if hint := MODULE_HINTS.get(name) or MODULE_HINTS.get(portable):
-        return hint
+    declared = equivalents(builtins)
+    for candidate in (name, portable):
+        if choices := declared.get(candidate):
+            uses = (f"{module!r}, as in {params}" for module, params in choices.items())
+            return f"use {'; or '.join(uses)}"
+        if hint := MODULE_HINTS.get(candidate):
+            return hint
     if portable in builtins:
         return f"use {portable!r}"
     if is_qualified or portable != name:
@@ -88,7 +104,7 @@ def module_hint(key: str, builtins: Collection[str]) -> str:
 
 
 def foreign_keys(
-    entries: object, builtins: Collection[str], path: KeyPath = ()
+    entries: object, builtins: Builtins, path: KeyPath = ()
 ) -> Iterator[tuple[KeyPath, str]]:
     """Yield the path of each Ansible name in a list of plays or tasks, and a message for it."""
     for index, entry in enumerate(as_list(entries)):

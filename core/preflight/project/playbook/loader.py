@@ -6,7 +6,6 @@ import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem, sort_problems
@@ -16,7 +15,7 @@ from preflight.project.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.ansible import foreign_keys
 from preflight.project.playbook.expansion import ActionFile, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
-from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.project.playbook.model import Builtins, Playbook, TaskSpec
 from preflight.project.playbook.raw import RawAction, RawPlaybook, file_violations, merge_become
 from preflight.project.playbook.result_links import link_results
 from preflight.project.playbook.steps import Step, StepReader
@@ -29,7 +28,6 @@ from preflight.system.paths import case_hint, resolve_path
 
 _MAX_DEPTH = 100  # nesting of 'import' or 'uses'
 
-Builtins = Mapping[str, type[msgspec.Struct]]
 FindAction = Callable[[str], Path]
 """Returns the file of the action that ``uses`` names, or raises :class:`ConfigError`."""
 
@@ -122,7 +120,12 @@ class _Loader:
         self._imported.add(real_path)
         self._import_stack[real_path] = source.file
         reader = StepReader(source, self._builtins)
-        reader.report((), file_violations({} if source.data is None else source.data, RawPlaybook))
+        reader.report(
+            (),
+            file_violations(
+                {} if source.data is None else source.data, RawPlaybook, self._builtins
+            ),
+        )
         document = as_dict(source.data)
         steps = [
             step
@@ -244,7 +247,9 @@ class _Loader:
 
     def _action(self, source: Source) -> ActionFile:
         reader = StepReader(source, self._builtins)
-        errors = file_violations({} if source.data is None else source.data, RawAction)
+        errors = file_violations(
+            {} if source.data is None else source.data, RawAction, self._builtins
+        )
         reader.report((), errors)
         document = as_dict(source.data)
         become = reader.become(

@@ -5,8 +5,9 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PureWindowsPath
+from typing import Protocol
 
 import msgspec
 
@@ -17,6 +18,43 @@ from preflight.system.paths import resolve_path
 
 COMMAND_MODULES = ("shell", "powershell")
 """The modules whose result has an exit code and output."""
+
+
+class ModuleSyntax(Protocol):
+    """The part of a built-in module's declaration that loading a playbook needs."""
+
+    @property
+    def params(self) -> type[msgspec.Struct]:
+        """The type of its params."""
+        ...
+
+    @property
+    def ansible(self) -> Mapping[str, str]:
+        """The Ansible modules that it replaces, with equivalent params."""
+        ...
+
+    @property
+    def param_hints(self) -> Mapping[str, str]:
+        """The advice for params that it lacks."""
+        ...
+
+    @property
+    def expressions(self) -> tuple[str, ...]:
+        """The params that are written without braces."""
+        ...
+
+    @property
+    def is_command(self) -> bool:
+        """Whether it runs the user's command."""
+        ...
+
+    @property
+    def read_only(self) -> bool:
+        """Whether it never changes anything."""
+        ...
+
+
+Builtins = Mapping[str, ModuleSyntax]
 
 
 class Action(msgspec.Struct, frozen=True, kw_only=True):

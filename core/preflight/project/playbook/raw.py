@@ -9,8 +9,9 @@ import msgspec
 from msgspec import Meta
 
 from preflight.project.nested import as_dict
-from preflight.project.parsing.suggest import nearest
-from preflight.project.playbook.ansible import KEYWORD_HINTS, module_hint
+from preflight.project.parsing.suggest import nearest, synonym_in
+from preflight.project.playbook.ansible import KEYWORD_HINTS, by_name, module_hint
+from preflight.project.playbook.model import Builtins, ModuleSyntax
 from preflight.project.schema import Violation, violations
 from preflight.project.settings import Duration
 from preflight.project.templating.inputs import Input
@@ -111,16 +112,16 @@ class RawTask(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 TASK_KEYS = frozenset(RawTask.__struct_encode_fields__)
 
 
-def file_violations(document: object, kind: type) -> list[Violation]:
+def file_violations(document: object, kind: type, builtins: Builtins) -> list[Violation]:
     """Validate the top level of a playbook or action file against ``kind``."""
-    hints = {key: module_hint(key, ()) for key in as_dict(document)}
-    hints |= _ACTION_KEY_HINTS if kind is RawAction else _KEY_HINTS
-    return _with_hints(violations(document, kind, templates=False), hints)
+    errors = violations(document, kind, templates=False)
+    hints = _ACTION_KEY_HINTS if kind is RawAction else _KEY_HINTS
+    return _with_hints(errors, {**_module_hints(errors, builtins), **hints})
 
 
 def task_violations(
     fields: dict[str, object],
-    builtins: Collection[str],
+    builtins: Builtins,
     *,
     params: Collection[str],
     params_key: str,
@@ -132,19 +133,27 @@ def task_violations(
     for key in needs_value:
         if key in fields and fields[key] is None:
             errors.append(Violation((key,), "is empty: set a value, or remove the key"))
-    if not errors:
-        return []
-    hints = {key: module_hint(key, builtins) for key in fields} | _KEY_HINTS
+    hints = _module_hints(errors, builtins) | _KEY_HINTS
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))
 
 
-def param_violations(params: object, kind: type, *, params_key: str) -> list[Violation]:
+def param_violations(params: object, builtin: ModuleSyntax, *, params_key: str) -> list[Violation]:
     """Validate a module's params, with a hint for task keys that are indented too far."""
-    hints = dict.fromkeys(TASK_KEYS, f"it belongs beside {params_key!r}, not under it")
-    return _with_hints(violations(params, kind, templates=True), hints)
+    errors = violations(params, builtin.params, templates=True)
+    if not errors:
+        return []
+    known = builtin.params.__struct_encode_fields__
+    beside = (key for key in TASK_KEYS if not synonym_in(key, known))
+    hints = dict.fromkeys(beside, f"it belongs beside {params_key!r}, not under it")
+    return _with_hints(errors, hints | by_name(builtin.param_hints))
 
 
-def is_mistyped_module(violation: Violation, builtins: Collection[str]) -> bool:
+def _module_hints(errors: list[Violation], builtins: Builtins) -> dict[str, str]:
+    unknown = (str(error.path[0]) for error in errors if error.key and len(error.path) == 1)
+    return {key: module_hint(key, builtins) for key in unknown}
+
+
+def is_mistyped_module(violation: Violation, builtins: Builtins) -> bool:
     """Return whether an unknown key was meant as the module, to avoid a second error."""
     key = str(violation.path[-1]) if violation.key else ""
     known = [*RawTask.__struct_encode_fields__, *builtins]

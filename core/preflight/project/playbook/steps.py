@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import glob
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,7 +13,7 @@ import msgspec
 from preflight.errors import Problem
 from preflight.project.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
 from preflight.project.parsing.source import Source
-from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
+from preflight.project.playbook.model import COMMAND_MODULES, Builtins, TaskSpec
 from preflight.project.playbook.raw import (
     TASK_KEYS,
     BecomeFields,
@@ -56,7 +56,7 @@ class Step(NamedTuple):
 class StepReader:
     """Parses tasks. Invalid values go to :attr:`problems` and are replaced by defaults."""
 
-    def __init__(self, source: Source, builtins: Mapping[str, type[msgspec.Struct]]) -> None:
+    def __init__(self, source: Source, builtins: Builtins) -> None:
         self.problems: list[Problem] = []
         self._source = source
         self._builtins = builtins
@@ -103,8 +103,8 @@ class StepReader:
         inline = [key for key in raw if key in self._builtins]
         fields = {key: value for key, value in raw.items() if key not in inline}
         params_key = inline[0] if inline else "params"
-        kind = self._builtins.get(inline[0] if inline else as_str(fields.get("module")))
-        param_names = kind.__struct_fields__ if kind is not None else ()
+        builtin = self._builtins.get(inline[0] if inline else as_str(fields.get("module")))
+        param_names = builtin.params.__struct_fields__ if builtin is not None else ()
         errors = task_violations(fields, self._builtins, params=param_names, params_key=params_key)
         self.report(base, errors)
         mistyped = any(is_mistyped_module(error, self._builtins) for error in errors)
@@ -112,8 +112,8 @@ class StepReader:
         params, params_path = raw.get(params_key, {}), (*base, params_key)
         unindented = params is None and not fields.keys().isdisjoint(set(param_names) - TASK_KEYS)
         already_reported = unindented or not (inline or _is_map(params))
-        if kind is not None and not already_reported:
-            self.report(params_path, param_violations(params, kind, params_key=params_key))
+        if builtin is not None and not already_reported:
+            self.report(params_path, param_violations(params, builtin, params_key=params_key))
         parsed = RawTask() if errors else convert(fields, RawTask)
         looping = fields.get("for_each") is not None or any(error.key for error in errors)
         names = (parsed.loop_var, "index") if looping else ()
@@ -122,6 +122,10 @@ class StepReader:
             (*base, "with"), fields.get("with"), names
         )  # a loop is rejected elsewhere
         self._check_field_templates(base, fields, names)
+        for name in builtin.expressions if builtin is not None else ():
+            if (value := as_dict(params).get(name)) is not None:
+                templates = self._expression_templates((*params_path, name), value, names)
+                params = as_dict(params) | {name: templates}
         if _TEMPLATE in param_names:
             params = self._inline_template(as_dict(params))
         uses = as_str(fields.get("uses")).replace("\\", "/")  # accept Windows separators
@@ -147,7 +151,7 @@ class StepReader:
             register=parsed.register or "",
             changed_when=parsed.changed_when,
             failed_when=parsed.failed_when,
-            read_only=parsed.read_only,
+            read_only=parsed.read_only or (builtin is not None and builtin.read_only),
             file=Path(self._source.file),
             line=self._source.position(base)[0],
         )
@@ -174,6 +178,9 @@ class StepReader:
                 message = "'uses' is empty: specify an action"
         elif "module" in raw and inline:
             message = f"has both 'module' and {inline[0]!r}: a task has one module"
+        elif len(inline) > 1 and "environment" in inline:
+            message = "a task has no 'environment': set the param 'env' of shell or powershell"
+            path = (*base, "environment")
         elif len(inline) > 1:
             message = f"has several modules ({', '.join(inline)}): use a separate task for each"
         elif inline and "params" in raw:
@@ -215,6 +222,30 @@ class StepReader:
         if spec.result_name in spec.item_names:
             message = f"{spec.loop_var!r} also names the task's result: choose another name"
             self.add_error((*base, "loop_var"), message)
+
+    def _expression_templates(
+        self, path: KeyPath, value: object, names: tuple[str, ...]
+    ) -> dict[str, object]:
+        """Map each expression in a param to a template, which is then rendered like any param.
+
+        An expression is evaluated only if the earlier ones are true, so they can guard it.
+        """
+        if isinstance(value, dict):
+            self.add_error(path, "must be an expression: put it in quotes")
+        for text_path, text in texts_with_paths(path, value):
+            if not text.lstrip().startswith("{{") or not check_template(text, names=names):
+                self.add_error(text_path, check_template(text, condition=True, names=names))
+        templates: dict[str, object] = {}
+        earlier: list[str] = []
+        for entry in as_list(value) if isinstance(value, list) else [value]:
+            text = str(entry).strip() if isinstance(entry, str) else str(entry).lower()
+            if text.startswith("{{"):
+                text = text.removeprefix("{{").removesuffix("}}").strip()
+            guarded = f"({text}) if {' and '.join(earlier)} else true" if earlier else text
+            if not check_template(text, condition=True, names=names):
+                templates.setdefault(text, f"{{{{ {guarded} }}}}")
+                earlier.append(f"({text})")
+        return templates
 
     def _inline_template(self, params: dict[str, object]) -> dict[str, object]:
         """Rename ``content_template`` to ``content`` if it holds template text, not a path."""

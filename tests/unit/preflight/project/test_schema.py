@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from msgspec import Meta
 
-from preflight.modules import PARAMS
+from preflight.modules import BUILTINS
 from preflight.project.schema import violations
 
 
@@ -96,6 +96,8 @@ def test_templated_string_is_not_checked_before_rendering() -> None:
     ],
 )
 def test_only_rules_that_read_a_template_wait_for_it(module, params, error):
-    found = "".join(found.message for found in violations(params, PARAMS[module], templates=True))
+    found = "".join(
+        found.message for found in violations(params, BUILTINS[module].params, templates=True)
+    )
     assert error in found
     assert bool(found) == bool(error)

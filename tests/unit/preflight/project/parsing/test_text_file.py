@@ -11,14 +11,13 @@ from preflight.modules import BUILTINS
 from preflight.project.inventory.loader import find_project
 from tests.support.playbooks import load_playbook
 
-PARAMS = {"shell": BUILTINS["shell"].params}
 TEXT = "name: Müller\ntasks:\n  - name: eins\n    shell: {cmd: echo}\n"
 
 
 def read(folder: Path, raw: bytes) -> list[str]:
     path = folder / "play.yml"
     path.write_bytes(raw)
-    playbook = load_playbook(path, builtins=PARAMS, find_action=Path)
+    playbook = load_playbook(path, builtins=BUILTINS, find_action=Path)
     return [playbook.name, *(task.name for task in playbook.tasks)]
 
 

@@ -21,7 +21,6 @@ from preflight.project.templating.template import render
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
 
-PARAMS = {name: builtin.params for name, builtin in BUILTINS.items()}
 SHOW = """\
     name: show
     inputs:
@@ -45,7 +44,7 @@ def load(folder: Path, playbook: str, **actions: str) -> Playbook:
         path.write_text(dedent(text), encoding="utf-8")
     (folder / "top.yml").write_text(dedent(playbook), encoding="utf-8")
     find = partial(find_action, project=folder)
-    return load_playbook(folder / "top.yml", builtins=PARAMS, find_action=find)
+    return load_playbook(folder / "top.yml", builtins=BUILTINS, find_action=find)
 
 
 def load_errors(folder: Path, playbook: str, **actions: str) -> list[str]:

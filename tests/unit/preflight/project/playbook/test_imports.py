@@ -16,8 +16,6 @@ from preflight.project.playbook.model import Playbook
 from preflight.validation.variables import undefined_vars
 from tests.support.playbooks import load_playbook
 
-PARAMS = {name: builtin.params for name, builtin in BUILTINS.items()}
-
 
 def load(folder: Path, **files: str) -> Playbook:
     """Write the files and load ``top``. ``__`` in a name is a path separator."""
@@ -25,7 +23,7 @@ def load(folder: Path, **files: str) -> Playbook:
         path = folder / f"{name.replace('__', '/')}.yml"
         path.parent.mkdir(exist_ok=True)
         path.write_text(dedent(text), encoding="utf-8")
-    return load_playbook(folder / "top.yml", builtins=PARAMS, find_action=Path)
+    return load_playbook(folder / "top.yml", builtins=BUILTINS, find_action=Path)
 
 
 def load_errors(folder: Path, **files: str) -> list[str]:
@@ -125,7 +123,7 @@ def test_unreadable_import_causes_no_follow_up_errors(tmp_path: Path) -> None:
     top = "import: [a.yml]\ntasks: [{shell: {cmd: '{{ x }}'}, depends_on: [theirs]}]\n"
     (message,) = load_errors(tmp_path, top=top, a="tasks: [\n")
     assert message.startswith("a.yml:2:1: invalid YAML")
-    playbook, _ = read_playbook(tmp_path / "top.yml", builtins=PARAMS, find_action=Path)
+    playbook, _ = read_playbook(tmp_path / "top.yml", builtins=BUILTINS, find_action=Path)
     plan = TargetPlan(host=Host(name="h", transport="local"), vars={}, tasks=playbook.tasks)
     assert undefined_vars(playbook, [plan]) == []
 

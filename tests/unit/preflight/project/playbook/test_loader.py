@@ -11,6 +11,7 @@ from hypothesis import given, settings
 
 from preflight.errors import ConfigError
 from preflight.modules.file import FileParams
+from preflight.modules.support.builtin import Builtin
 from preflight.project.playbook.model import Playbook
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
@@ -31,7 +32,7 @@ class MakeParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     path: str
 
 
-BUILTINS: dict[str, type[msgspec.Struct]] = {"run": RunParams, "make": MakeParams}
+BUILTINS = {"run": Builtin(RunParams, None), "make": Builtin(MakeParams, None)}
 
 
 def load(tmp_path: Path, text: str) -> Playbook:
@@ -305,7 +306,7 @@ def test_content_template_may_be_inline_text(tmp_path: Path, template: str, is_t
     (tmp_path / "Ways to hall").touch()
     path = tmp_path / "play.yml"
     path.write_text(json.dumps({"name": "p", "tasks": [task]}))
-    read = load_playbook(path, builtins={"file": FileParams}, find_action=Path)
+    read = load_playbook(path, builtins={"file": Builtin(FileParams, None)}, find_action=Path)
     key = "content" if is_text else "content_template"
     assert read.tasks[0].params == {"dest": "/x", key: template}
 
