@@ -46,7 +46,7 @@ def run(args: Namespace) -> int:
     from preflight_tui.command.shared.review import ReviewWriter
 
     review = ReviewWriter(args.save)
-    code = run_request(request, args, extra_sink=review)
+    code = run_request(request, args, observer=lambda engine: engine.add_sink(review))
     try:
         review.write(request)
     except OSError as exc:

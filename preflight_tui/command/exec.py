@@ -6,14 +6,24 @@ import time
 from argparse import ArgumentParser, Namespace
 from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 
+from preflight.events import Diagnostic, Event, RunStarted, TargetFinished
 from preflight.events.history import commands_folder, list_runs, new_run_id
 from preflight.project.inventory.loader import find_project, select
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, implies_windows
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
+from preflight.system.terminal import stdin_has_data
 from preflight_tui.command.shared.flags import add_run_flags, add_target_flag
 
+if TYPE_CHECKING:
+    from preflight.engine import Engine
+
+_UNREAD_STDIN = (
+    "standard input is not passed to the command, which reads nothing: send data with a 'file' "
+    "task, or add </dev/null if it is not meant for the command"
+)
 _KEEP_UNUSED_S = 3600  # a concurrent command may not have started its run yet
 
 
@@ -50,7 +60,21 @@ def run(args: Namespace) -> int:
     ensure_private_directory(playbook.parent)
     _remove_unused_playbooks(project.folder)
     atomic_write(playbook, ad_hoc_playbook(args.command, is_windows).encode())
-    return run_request(Request(playbook=playbook, targets=args.target), args)
+    return run_request(Request(playbook=playbook, targets=args.target), args, observer=_watch_stdin)
+
+
+def _watch_stdin(engine: Engine) -> None:
+    """Warn about input on stdin, which a slow producer may write only during the run.
+
+    It is not forwarded, because that would drain the input of a ``while read`` loop around us.
+    """
+
+    def check(event: Event) -> None:
+        if isinstance(event, RunStarted | TargetFinished) and stdin_has_data():
+            engine.bus.remove_sink(check)
+            engine.bus.emit(Diagnostic(level="warning", summary=_UNREAD_STDIN))
+
+    engine.add_sink(check)
 
 
 def _remove_unused_playbooks(project: Path) -> None:

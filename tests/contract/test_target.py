@@ -238,8 +238,9 @@ async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFix
     seconds = unique_duration()
     async with entered(exec_target) as target:
         result = await target.exec(f"sleep {seconds} & sleep {seconds} & echo started")
-        assert result.text == "started\n"
+        assert (result.text, result.killed_children) == ("started\n", True)
         await wait_for_no_sleepers(seconds)
+        assert not (await target.exec("true & wait")).killed_children
 
 
 async def test_daemon_may_leave_the_group_after_its_script_exits(exec_target, monkeypatch) -> None:

@@ -55,3 +55,9 @@ def test_powershell_keeps_parameter_names_bare_and_quotes_values():
         "tasks"
     ]
     assert task["powershell"]["script"] == "& Get-Item -Path '-a.b' '$a’’s; b'''"
+
+
+@pytest.mark.parametrize("data", ["", "new\n"])
+def test_warns_about_data_on_stdin(project, data):
+    outcome = preflight(project, "exec", "-t", "a", "--", "cat", stdin=data)
+    assert (outcome.code, outcome.out.count("standard input is not passed")) == (0, len(data) > 0)

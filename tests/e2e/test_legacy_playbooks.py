@@ -151,7 +151,7 @@ def test_legacy_playbook_is_accepted_unchanged(
         ("service: {name: x, state: sideways}", "state: must be one of disabled, reloaded, "),
         ("reboot: {timeout: abc}", "/tasks/0/reboot/timeout: must be"),
         ("environment: {name: A, scope: user}", "value"),
-        ("shell: {}", "at /tasks/0/shell: the key 'cmd' is missing"),
+        ("shell: {}", "set either script or cmd"),
         ("1: x", 'a key must be a string: write "1" in quotes'),
         ("shell: {cmd: [x}", "invalid YAML"),
     ],

@@ -54,3 +54,25 @@ async def test_creates_is_relative_to_the_working_directory(bench, module, machi
     assert (await bench.check(module, **args)).needs_change
     machine.write(r"C:\work\done.txt")
     assert not (await bench.check(module, **args)).needs_change
+
+
+async def test_script_is_powershell_and_stops_at_an_error(bench):
+    script = "$args[0], $env:A | Sort-Object | Select-Object -Last 1"
+    assert (
+        await bench.apply("shell", script=script, args=["z z"], env={"A": "a"})
+    ).message == "z z"
+    for script in ("Get-Item /no/such; 'on'", "sh -c 'exit 3'"):
+        with pytest.raises(ModuleError, match="the script ended with exit code"):
+            await bench.apply("shell", script=script)
+    assert ("out", "on") not in bench.output
+
+
+async def test_exit_code_of_a_script_on_the_path_counts(bench, machine):
+    (machine.bin / "fails.ps1").write_text("exit 3")
+    with pytest.raises(ModuleError, match="exit code 3"):
+        await bench.apply("shell", cmd="fails.ps1")
+
+
+async def test_exit_124_is_not_mistaken_for_a_missing_powershell(bench):
+    with pytest.raises(ModuleError, match=r"^the script ended with exit code 124$"):
+        await bench.apply("powershell", script="exit 124")

@@ -20,13 +20,15 @@ class ExecResult(msgspec.Struct, frozen=True, kw_only=True):
     """The output and exit code of a script.
 
     ``exit_code`` is 128 + n after signal n. ``truncated`` means that a stream exceeded
-    ``keep_bytes``; ``on_line`` still received every line.
+    ``keep_bytes``; ``on_line`` still received every line. ``killed_children`` means that
+    processes which the script left in the background were killed when it ended.
     """
 
     stdout: bytes = b""
     stderr: bytes = b""
     exit_code: int = 0
     truncated: bool = False
+    killed_children: bool = False
 
     @property
     def text(self) -> str:

@@ -1,4 +1,26 @@
-"""The ``powershell`` module: run a script, optionally guarded by a check script."""
+"""Runs a PowerShell script.
+
+It runs on every apply, unless a check script or `creates` shows that it is not needed. The task
+fails if the last program in the script fails, unless the script ends with `exit 0`. Targets other
+than Windows need `pwsh`.
+
+```yaml
+- name: Empty the print queue
+  powershell:
+    check_script: "[bool](Get-PrintJob -PrinterName Tickets)"
+    script: Get-PrintJob -PrinterName Tickets | Remove-PrintJob
+    stop_on_error: true
+```
+
+A template puts its value into the script as code. To keep it text, write
+`{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
+
+## On Windows
+
+The script runs in Windows PowerShell 5.1, which every supported version includes. `Start-Process`
+needs `-Wait`: otherwise its program may be killed when the connection closes. Run a lasting program
+as a [scheduled_task](scheduled_task.md) or a service.
+"""
 
 from __future__ import annotations
 
@@ -6,15 +28,15 @@ import json
 import re
 import secrets
 import shlex
-from typing import Annotated, cast
+from collections.abc import Iterator
+from typing import cast
 
 import msgspec
-from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.shell import CommandModule, validate_env
+from preflight.modules.shell import CREATE_MARKER, CommandModule, Script, lint_command, validate_env
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.params import (
@@ -36,8 +58,8 @@ from preflight.modules.support.script_output import (
     expect,
     only_line,
 )
-
-_Script = Annotated[str, Meta(min_length=1, description="a non-empty script")]
+from preflight.modules.support.trial import Machine, Trial
+from preflight.project.playbook.model import TaskSpec
 
 _FIND_PWSH = (
     f"shell=$(command -v pwsh || command -v powershell) || {{ echo pwsh >&2; exit {NO_TOOL}; }}"
@@ -74,27 +96,34 @@ if ($out.Count -gt 0) { 'MARK' + (ConvertTo-Json -InputObject $out[-1] -Compress
 # The way PowerShell 5.1 and 7 print an error record, in any language. $Error is no substitute,
 # because it also holds the errors that the script has handled.
 _ERROR_RECORD = re.compile(r"FullyQualifiedErrorId|^[A-Z]\w+-[A-Z]\w+: |^\S+: .*\.ps1:\d+$")
+# A statement that neither waits for its process nor keeps a handle to it. Splatting may add -Wait.
+_UNAWAITED_PROCESS = re.compile(r"(?im)^\s*Start-Process\b(?!.*(\s-Wait|\s-PassThru|\s@\w))")
 _USING_STATEMENTS = re.compile(
     r"(?i)(?:(?:\s|<#(?s:.*?)#>|#.*)*+using\s+(?:namespace|module|assembly)\s[^\n;]*[\n;])*"
 )
 
 
 class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``file`` and ``check_file`` name files on the controller, and may be the same file.
-
-    The check overrides ``creates`` and receives no ``args``. It ends with a boolean (true if a
-    change is needed), or with a map of ``needs_change`` and an optional ``message``.
-    """
-
-    script: _Script | None = None
+    script: Script | None = None
+    """The text of the script. Set this or `file`."""
     file: ControllerPath | None = None
+    """A script file on the controller."""
     args: list[Scalar] = []
-    check_script: _Script | None = None
+    """The script's `$args`."""
+    check_script: Script | None = None
+    """A script that decides whether a change is needed. It ends with `$true`, `$false` or
+    `@{needs_change = …; message = …}`."""
     check_file: ControllerPath | None = None
+    """The same, as a file on the controller. It may be `file`: the check receives no `args`."""
     creates: Path_ | None = None
+    """As for [shell](shell.md); a check script overrides it."""
     working_dir: Path_ | None = None
+    """The working directory."""
     env: dict[str, Scalar] = {}
+    """Environment variables."""
     stop_on_error: bool = False
+    """Fail at the first cmdlet error. Otherwise PowerShell continues, and the task succeeds with a
+    warning."""
 
     def __post_init__(self) -> None:
         if (self.script is None) == (self.file is None):
@@ -129,17 +158,21 @@ class PowershellModule(CommandModule):
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the script, streaming its output. A non-zero exit code fails the task."""
         params = bind_powershell(args)
-        script = params.script or await source_text("file", params.file or "", ctx)
-        if params.stop_on_error:
-            script = _with_stop_on_error(script)
-        result = await self.run(script + _EPILOGUE, params, ctx)
-        ctx.on_command(result)
+        result = await self.run_script(params, ctx)
+        self.record(result, ctx)
         _expect_success(result, _display_name(params))
         message = only_line(result, f"ran {_display_name(params)}")
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
             ctx.warn("the script continued after an error: set stop_on_error to fail the task")
             message += " (with errors)"
         return ApplyResult(message=message)
+
+    async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
+        """Run the task's ``script`` or ``file``."""
+        script = params.script or await source_text("file", params.file or "", ctx)
+        if params.stop_on_error:
+            script = _with_stop_on_error(script)
+        return await self.run(script + _EPILOGUE, params, ctx)
 
     async def _run_check_script(self, params: PowershellParams, ctx: TaskContext) -> CheckResult:
         mark = f"preflight-{secrets.token_hex(8)}:"
@@ -214,7 +247,7 @@ def _parse_check_result(text: str) -> tuple[bool, str]:
 
 
 def _expect_success(result: ExecResult, name: str) -> None:
-    if result.exit_code == NO_TOOL:
+    if result.exit_code == NO_TOOL and error_lines(result)[-1:] == ["pwsh"]:  # not a timeout's 124
         expect(result, "powershell")
     if result.exit_code != 0:
         detail = error_summary(result)
@@ -232,10 +265,31 @@ def _display_name(params: PowershellParams) -> str:
     return params.file or "the script"
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    yield from lint_command(task)
+    if _UNAWAITED_PROCESS.search(str(task.params.get("script")).replace("`\n", " ")):
+        message = "Start-Process does not wait, and its program may be killed with the connection"
+        yield f"{message}: add -Wait, or use scheduled_task for a program that keeps running"
+
+
+def _trial(machine: Machine) -> Trial | None:
+    """On Windows, a script that creates a temporary folder."""
+    marker = machine.path("powershell")
+    params = {"script": CREATE_MARKER, "env": {"MARKER": marker}, "creates": marker}
+    return Trial([("powershell", params)]) if machine.windows else None
+
+
 BUILTIN = Builtin(
     PowershellParams,
     ByRuntime(PowershellModule(), "powershell"),
     Requirements(runtimes=EVERYWHERE),
     validate=bind_powershell,
     sources=("file", "check_file"),
+    category="commands",
+    lint=_lint,
+    ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
+    param_hints={"chdir": "write 'working_dir'", "error_action": "write 'stop_on_error: true'"},
+    trial=_trial,
+    creates_files=True,
+    is_command=True,
 )

@@ -1,4 +1,57 @@
-"""The ``shell`` module: run an executable on the target."""
+"""Runs a script or a program.
+
+It runs on every apply, unless `creates` or `unless` shows that it is not needed. An exit code other
+than 0 fails the task. Its standard input is empty.
+
+```yaml
+- name: List the films
+  shell: {script: "ls /srv/films | sort > /srv/playlist"}
+- name: Make the machine's key
+  shell:
+    cmd: ssh-keygen
+    args: [-q, -N, "", -f, /root/.ssh/id_rsa]
+    creates: /root/.ssh/id_rsa
+```
+
+## Scripts
+
+A `script` runs in `sh -e`, so it stops at the first command that fails. Write `command || true`
+where a failure is fine, or start with `set +e`. A pipeline fails only if its last command does. For
+`pipefail` and other features of Bash, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
+
+A template puts its value into the script as code. To keep it text, add the `quote` filter, without
+quotes around the template, or pass it in `env`:
+
+```yaml
+- shell: {script: "hostname | mail -s {{ target.name | quote }} root"}
+- shell:
+    script: hostname | mail -s "$SUBJECT" root
+    env: {SUBJECT: "{{ target.name }}"}
+```
+
+## After a failure
+
+After a failed attempt, `retries`, `retry` and the next `apply` ignore `creates` and run the command
+again until it succeeds, because the file may be incomplete. The same holds after a cancel, and
+after preflight itself was killed, so guard a command that restarts the machine with `unless`
+instead. `apply` knows this from the [state](../commands.md#state), by the task's key and an item's
+position. It trusts the file if the task was renamed, the failure was ignored, or another run is
+still writing it. It is safest to write to a temporary name and rename on success.
+
+## Background processes
+
+Background children (`nohup … &`) are killed when the command exits, with a warning. Only daemons
+and programs started with `setsid` survive; prefer a unit and the [service](service.md) module.
+
+## On Windows
+
+A `script` is PowerShell, and runs as with [powershell](powershell.md) and `stop_on_error`: it stops
+at the first cmdlet that fails, but of its programs only the last one's exit code counts. Quote
+templates with `quote('powershell')`.
+
+`cmd` finds a program by its name as PowerShell does. The arguments of a batch file cannot contain
+`%` or `"`.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +59,14 @@ import posixpath
 import re
 import shlex
 import signal
+from collections.abc import Iterator
 from typing import Annotated
 
 import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError
+from preflight.events.masking import truncate
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import ExecResult
@@ -27,7 +82,11 @@ from preflight.modules.support.params import (
     quote_path,
 )
 from preflight.modules.support.script_output import MAX_MESSAGE_CHARS, error_lines, only_line
+from preflight.modules.support.trial import Machine, Trial
+from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
+from preflight.project.playbook.model import TaskSpec
+from preflight.project.templating.values import as_map
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
@@ -38,23 +97,53 @@ _NOT_FOUND = "preflight: no such executable"
 # The errors of various shells for a missing interpreter, such as "/bin/sh\r".
 _NO_INTERPRETER = r": (not found|cannot execute: required file not found|.*: bad interpreter.*)$"
 _NO_FOLDER = "preflight: no such working_dir"
+CREATE_MARKER = "[void][IO.Directory]::CreateDirectory($env:MARKER)"
+_KILLED_CHILDREN = (
+    "a process that it left in the background was killed, even with nohup: run it as a service, "
+    "or start it with setsid"
+)
+
+_SHELL = re.compile(r"(.*/)?(ba|da|a|k|z)?sh")
+# Programs that pass their arguments to a shell, or to which its operators mean something.
+_INTERPRETER = re.compile(
+    r"(?i)(.*[/\\])?(\w*sh|busybox|env|envsubst|cmd|powershell|wsl|su|watch|tr|expr|test)(\.exe)?"
+)
+_FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
+_OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
+_VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
+_PATTERN = re.compile(r"^~/|\*")
+_TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
+_QUOTED_OR_COMMENT = re.compile(r"""'[^']*'|"[^"]*"|(?<!\S)#.*""")
+_BASH_ONLY = re.compile(r"(?<!\S)(\[\[(?=\s)|&>)")  # dash misreads these without failing
+_OTHER_INTERPRETER = re.compile(r"#!(?!.*\bsh\b).*")
+
+
+Script = Annotated[str, Meta(min_length=1, description="a non-empty script")]
+_Executable = Annotated[
+    str, Meta(pattern=rf"^(?!{MISTYPED}|{UNEXPANDED}|$)", description="an executable")
+]
 
 
 class ShellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``cmd`` is one executable, and ``args`` are passed to it without shell expansion.
-
-    The command is skipped if the path ``creates`` exists, relative to ``working_dir``. ``unless``
-    overrides that: it is a read-only command that exits with 0 to skip, or with 1 to run.
-    """
-
-    cmd: Annotated[
-        str, Meta(pattern=rf"^(?!{MISTYPED}|{UNEXPANDED}|$)", description="an executable")
-    ]
+    script: Script | None = None
+    """A [script](#scripts) for `sh`, or for PowerShell on Windows. Set this or `cmd`."""
+    cmd: _Executable | None = None
+    """One program, which runs without a shell."""
     args: list[Scalar] = []
+    """Arguments, passed verbatim. A script has them as `$1`, `$2`, …, or as `$args` on Windows."""
     creates: Path_ | None = None
+    """A path whose existence means that there is nothing to do, relative to `working_dir`."""
     unless: Annotated[list[Scalar], Meta(min_length=1)] | None = None
+    """A read-only program and its arguments, such as `[test, -s, /etc/machine-id]`. Exit code 0
+    skips the command, 1 runs it, and any other fails the task. Overrides `creates`."""
     working_dir: Path_ | None = None
+    """The working directory."""
     env: dict[str, Scalar] = {}
+    """Environment variables."""
+
+    def __post_init__(self) -> None:
+        if (self.script is None) == (self.cmd is None):
+            raise ValueError("set either script or cmd")
 
 
 class CommandModule:
@@ -80,6 +169,12 @@ class CommandModule:
             raise ModuleError(f"cannot test for {path}: {_last_line(result)}")
         return result.exit_code == 0
 
+    def record(self, result: ExecResult, ctx: TaskContext) -> None:
+        """Pass on the result of the user's command, and warn if its children were killed."""
+        ctx.on_command(result)
+        if result.killed_children and result.exit_code == 0:
+            ctx.warn(_KILLED_CHILDREN)
+
 
 class ShellModule(CommandModule):
     """Runs a program, except when ``unless`` or ``creates`` shows that it is not needed."""
@@ -90,7 +185,7 @@ class ShellModule(CommandModule):
         would_run = f"would run {_display_command(params)}"
         if params.unless is not None:
             cmd, *rest = params.unless
-            probe = msgspec.structs.replace(params, cmd=as_text(cmd), args=rest)
+            probe = msgspec.structs.replace(params, script=None, cmd=as_text(cmd), args=rest)
             result = await self.run(probe, _env(params), ctx)
             if result.exit_code not in (0, 1):
                 hint = "; it must exit with 0 or 1: use [sh, -c, '… || exit 1'] for other codes"
@@ -112,7 +207,7 @@ class ShellModule(CommandModule):
         """Run the command, streaming its output. A non-zero exit code fails the task."""
         params = bind_shell(args)
         result = await self.run(params, _env(params), ctx)
-        ctx.on_command(result)
+        self.record(result, ctx)
         if result.exit_code != 0:
             raise ModuleError(_failure_message(params, result))
         return ApplyResult(message=only_line(result, f"ran {_display_command(params)}"))
@@ -133,10 +228,10 @@ def bind_shell(args: Args) -> ShellParams:
     """Validate the params with the rules that all platforms share."""
     params = bind(args, ShellParams)
     validate_env(params.env)
-    if any("\0" in as_text(text) for text in (params.cmd, *params.args, *(params.unless or []))):
-        raise invalid("cmd, args and unless must not contain a NUL character")
-    if _COMMAND_LINE.fullmatch(params.cmd) and not is_windows_path(params.cmd):
-        raise invalid(_cmd_hint(params))
+    if any("\0" in as_text(text) for text in (*_words(params), *(params.unless or []))):
+        raise invalid("script, cmd, args and unless must not contain a NUL character")
+    if params.cmd and _COMMAND_LINE.fullmatch(params.cmd) and not is_windows_path(params.cmd):
+        raise invalid(_cmd_hint(params.cmd))
     return params
 
 
@@ -144,12 +239,19 @@ def _env(params: ShellParams) -> dict[str, str]:
     return {name: as_text(value) for name, value in params.env.items()}
 
 
+def _words(params: ShellParams) -> list[str]:
+    """Return the script or program, followed by the arguments."""
+    return [params.script or params.cmd or "", *map(as_text, params.args)]
+
+
 def _script(params: ShellParams) -> str:
-    command = shlex.join([params.cmd, *map(as_text, params.args)])
-    cmd = shlex.quote(params.cmd)
-    missing = f"{{ echo {shlex.quote(_NOT_FOUND)} >&2; exit 127; }}"
+    command, *args = map(shlex.quote, _words(params))
     enter = _enter(params.working_dir, otherwise=f"echo {shlex.quote(_NO_FOLDER)} >&2; exit 126")
-    return f"{enter}command -v -- {cmd} >/dev/null 2>&1 || {missing}\nexec {command}\n"
+    if params.script is not None:  # unlike sh -c, eval keeps it out of process listings
+        return f"{enter}set -e -- {' '.join(args)}\neval {command}\n"
+    missing = f"{{ echo {shlex.quote(_NOT_FOUND)} >&2; exit 127; }}"
+    call = " ".join([command, *args])
+    return f"{enter}command -v -- {command} >/dev/null 2>&1 || {missing}\nexec {call}\n"
 
 
 def _enter(folder: str | None, *, otherwise: str) -> str:
@@ -162,12 +264,13 @@ def _failure_message(params: ShellParams, result: ExecResult) -> str:
     last = _last_line(result)
     if result.exit_code == 126 and last == _NO_FOLDER:
         return f"cannot enter working_dir {params.working_dir}: create it first"
-    if result.exit_code == 127 and last == _NOT_FOUND:
-        return f"executable {params.cmd!r} not found on the target; {_cmd_hint(params)}"
-    if re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
+    if params.cmd and result.exit_code == 127 and last == _NOT_FOUND:
+        return f"executable {params.cmd!r} not found on the target; {_cmd_hint(params.cmd)}"
+    if params.cmd and re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
         problem = "a script whose first line names a missing interpreter"
         return f"{params.cmd} is {problem}: install that, or save the script with LF line endings"
-    ended = f"{params.cmd} ended with exit code {result.exit_code}{_signal_suffix(result)}"
+    name = params.cmd or "the script"
+    ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
     return f"{last} ({ended})" if last else ended  # cause first, as summaries truncate
 
 
@@ -179,17 +282,17 @@ def _signal_suffix(result: ExecResult) -> str:
         return ""
 
 
-def _cmd_hint(params: ShellParams) -> str:
-    if not any(char in params.cmd for char in " |&;<>$\n"):
+def _cmd_hint(cmd: str) -> str:
+    if not any(char in cmd for char in " |&;<>$\n"):
         return "install it, or use its full path"
     try:
-        first, *rest = shlex.split(params.cmd)  # the rest may contain a password, so never show it
+        first, *rest = shlex.split(cmd)  # the rest may contain a password, so never show it
     except ValueError:
         first, rest = "", []
-    if first and "=" not in first and not any(char in params.cmd for char in "|&;<>$*\n"):
+    if first and "=" not in first and not any(char in cmd for char in "|&;<>$*\n"):
         args = ", and list the rest under args" if rest else ""
         return f"cmd must be a single executable: use cmd: {first}{args}"
-    return "cmd must be a single executable: for a command line, use cmd: sh and args: [-c, '…']"
+    return "cmd must be a single executable: for a command line, write script instead of cmd"
 
 
 def _last_line(result: ExecResult) -> str:
@@ -198,11 +301,75 @@ def _last_line(result: ExecResult) -> str:
 
 
 def _display_command(params: ShellParams) -> str:
-    command = " ".join((params.cmd, *map(as_text, params.args)))
-    command = " ".join(command.split())
-    return (
-        command if len(command) <= _MAX_DISPLAY_CHARS else command[: _MAX_DISPLAY_CHARS - 1] + "…"
-    )
+    return truncate(" ".join(" ".join(_words(params)).split()), _MAX_DISPLAY_CHARS)
+
+
+def lint_command(task: TaskSpec) -> Iterator[str]:
+    """Warn about expansions that the params of a command module do not get."""
+    if "*" in _untemplated(creates := task.params.get("creates")):
+        guard = "unless" if task.module == "shell" else "check_script"
+        message = f"creates: {creates!r} is a literal path, so * is not expanded"
+        yield f"{message}: write {guard!r} for a pattern"
+    for name, value in (as_map(task.params.get("env")) or {}).items():
+        own_name = re.escape(str(name))
+        if match := re.search(rf"\$(env:|\{{)?{own_name}\b\}}?|%{own_name}%", str(value)):
+            yield f"env: {match[0]} is not expanded in {name}: write {{{{ env.{name} }}}}"
+
+
+def _lint(task: TaskSpec) -> Iterator[str]:
+    yield from lint_command(task)
+    cmd, script = task.params.get("cmd"), task.params.get("script")
+    args = [str(arg) for arg in as_list(task.params.get("args"))]
+    if isinstance(script, str):
+        yield from _lint_script(script)
+    elif not _INTERPRETER.fullmatch(str(cmd)):
+        yield from _lint_arguments(str(cmd), args)
+    elif _SHELL.fullmatch(str(cmd)) and _has_unused_arguments(args):
+        yield f"{cmd} -c runs only the next argument and ignores the rest: write them as script"
+
+
+def _has_unused_arguments(args: list[str]) -> bool:
+    return len(args) > 2 and args[0] == "-c" and not re.search(r"\$|\{\{", args[1])
+
+
+def _lint_script(script: str) -> Iterator[str]:
+    fix = "use cmd with args: [-c, '…'] for another shell"
+    if match := _OTHER_INTERPRETER.match(script):
+        yield f"script: {match[0]} is ignored, because the script runs in sh: {fix}"
+    elif match := _BASH_ONLY.search(_QUOTED_OR_COMMENT.sub("", script.partition("<<")[0])):
+        yield f"script: {match[0]} needs Bash, but the script runs in sh: {fix}"
+
+
+def _lint_arguments(cmd: str, args: list[str]) -> Iterator[str]:
+    """Warn about arguments that were written for a shell."""
+    for index, arg in enumerate(args):
+        problem = f"args: {arg!r} is not expanded, because no shell runs"
+        if match := _VARIABLE.match(arg):  # Preflight 1.0 expanded these over SSH
+            yield f"{problem}: write {{{{ env.{match[1]} }}}}"
+        elif _FILE_TOOL.fullmatch(cmd) and _PATTERN.search(_untemplated(arg)):
+            yield f"{problem}: write the command as script"
+        elif arg in _OPERATORS and _expects_no_operator(args[:index]):
+            yield f"args: {arg!r} is plain text, because no shell runs: write the command as script"
+
+
+def _expects_no_operator(before: list[str]) -> bool:
+    """Return whether the next argument is no pattern, option value or part of a nested command."""
+    is_value = not before or before[-1].startswith("-")
+    return not is_value and not any(map(_INTERPRETER.fullmatch, before))
+
+
+def _untemplated(value: object) -> str:
+    return _TEMPLATE.sub("x", str(value))
+
+
+def _trial(machine: Machine) -> Trial:
+    """A command that creates a temporary folder."""
+    marker = machine.path("shell")
+    command: Args = {"cmd": "mkdir", "args": [marker]}
+    if machine.windows:
+        arguments = ["-NoProfile", "-Command", CREATE_MARKER]
+        command = {"cmd": "powershell.exe", "args": arguments, "env": {"MARKER": marker}}
+    return Trial([("shell", {**command, "creates": marker})])
 
 
 BUILTIN = Builtin(
@@ -210,4 +377,14 @@ BUILTIN = Builtin(
     ByRuntime(ShellModule(), "shell"),
     Requirements(runtimes=EVERYWHERE),
     validate=bind_shell,
+    category="commands",
+    lint=_lint,
+    ansible={
+        "command": "{cmd: ldconfig, args: [-v]}",
+        "shell raw script": "{script: 'ls /srv | wc -l'}",
+    },
+    param_hints={"chdir": "write 'working_dir'", "executable": "use 'cmd' with args: [-c, '…']"},
+    trial=_trial,
+    creates_files=True,
+    is_command=True,
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import stat
 import sys
 import time
 from collections.abc import Callable
@@ -62,6 +63,11 @@ if sys.platform == "win32":
         """Return whether stdin is a console. ``isatty`` is also true for ``NUL``."""
         return bool(_kernel.GetConsoleMode(_handle(_STDIN), ctypes.byref(wintypes.DWORD())))
 
+    def _piped_bytes() -> int:
+        count = wintypes.DWORD()
+        _kernel.PeekNamedPipe(_handle(_STDIN), None, 0, None, ctypes.byref(count), None)
+        return count.value
+
     def flush_input() -> None:
         """Discard unread keyboard input."""
         _kernel.FlushConsoleInputBuffer(_handle(_STDIN))
@@ -75,6 +81,7 @@ if sys.platform == "win32":
         """Do nothing: Windows has no job control."""
 
 else:
+    import fcntl
     import locale
     import select
     import termios
@@ -113,6 +120,9 @@ else:
         """Return whether stdin is a terminal."""
         return os.isatty(0)
 
+    def _piped_bytes() -> int:
+        return int.from_bytes(fcntl.ioctl(0, termios.FIONREAD, bytes(4)), sys.byteorder)
+
     def flush_input() -> None:
         """Discard unread keyboard input."""
         with contextlib.suppress(termios.error, OSError, ValueError):
@@ -138,3 +148,14 @@ else:
             while os.tcgetpgrp(0) != os.getpgrp():  # resumed with `bg`
                 time.sleep(_FOREGROUND_POLL_S)
         signal.signal(signal.SIGTSTP, previous_handler)
+
+
+def stdin_has_data() -> bool:
+    """Return whether a file or pipe on stdin has unread data, without waiting or reading."""
+    try:
+        status = os.fstat(0)
+        if stat.S_ISREG(status.st_mode):
+            return os.lseek(0, 0, os.SEEK_CUR) < status.st_size
+        return not stdin_is_terminal() and _piped_bytes() > 0
+    except OSError:
+        return False

@@ -30,8 +30,11 @@ from preflight_tui.command.shared.streams import silence
 _CANCEL_DRAIN_S = 2.0  # time for stdout's reader to catch up after a cancel
 
 
-def run_request(request: Request, args: Namespace, *, extra_sink: Sink | None = None) -> int:
-    """Run a request and return its exit code. ``extra_sink`` also receives every event."""
+Observer = Callable[[Engine], None]
+
+
+def run_request(request: Request, args: Namespace, *, observer: Observer | None = None) -> int:
+    """Run a request and return its exit code. ``observer`` may add sinks before it starts."""
     gc.freeze()
     gc.set_threshold(700)  # imports are done, so restore the default
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
@@ -52,7 +55,7 @@ def run_request(request: Request, args: Namespace, *, extra_sink: Sink | None = 
             scope = ", ".join(filter(None, request.retry.paths)) or f"run {request.retry.run_id}"
             print_error(f"nothing is left to retry in {scope}")
             return 0
-        return asyncio.run(_run(prepared, args, on_start, extra_sink))
+        return asyncio.run(_run(prepared, args, on_start, observer))
     finally:
         if request.bundle:
             from preflight_tui.command.shared.bundle_run import finish_bundle_run
@@ -61,7 +64,7 @@ def run_request(request: Request, args: Namespace, *, extra_sink: Sink | None = 
 
 
 async def _run(
-    prepared: Prepared, args: Namespace, on_start: Callable[[Path], None], extra_sink: Sink | None
+    prepared: Prepared, args: Namespace, on_start: Callable[[Path], None], observer: Observer | None
 ) -> int:
     """Run to completion and return the exit code.
 
@@ -87,8 +90,8 @@ async def _run(
     with contextlib.ExitStack() as signal_handlers:
         async with Engine(prepared) as engine:
             engine.add_sink(printer)
-            if extra_sink is not None:
-                engine.add_sink(extra_sink)
+            if observer is not None:
+                observer(engine)
             signal_handlers.enter_context(counted_signals(on_signal))
             on_start(engine.folder)
             code = await engine.run()

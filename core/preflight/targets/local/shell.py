@@ -71,13 +71,14 @@ async def run_script(
     on_stdout: Callable[[bytes], None] = ignore,
     on_stderr: Callable[[bytes], None] = ignore,
     on_kill: OnKill | None = None,
+    on_children_killed: Callable[[], None] = ignore,
 ) -> int:
     """Run a script in a new shell and return its exit code. Cancellation kills all it started."""
     op = new_operation_id()
     shell = _ShellProcess(script, {**(env or {}), MARK: op}, become, on_stdout, on_stderr)
     with closing(shell):
         try:
-            await shell.communicate(stdin)
+            await shell.communicate(stdin, on_children_killed)
         except asyncio.CancelledError:
             await shell.cancel(on_kill)
             raise
@@ -214,13 +215,17 @@ class _ShellProcess:
                 raise
             self.stdin.write(self._preamble)
 
-    async def communicate(self, stdin: Iterable[bytes]) -> None:
+    async def communicate(
+        self, stdin: Iterable[bytes], on_children_killed: Callable[[], None] = ignore
+    ) -> None:
         """Send ``stdin``, wait for the script to exit, and kill the rest of its group."""
         await self.authenticate()
         self.stdin.finish(stdin)
         await self.process.wait_exit()
-        await self.process.wait_group_exit(_DETACH_S)
+        has_children = not await self.process.wait_group_exit(_DETACH_S)
         self.process.kill_group()
+        if has_children and await self.process.wait_group_exit(_DETACH_S):  # sudo's may survive
+            on_children_killed()
         await self.drain()
 
     async def drain(self) -> None:

@@ -108,6 +108,7 @@ class LocalTarget:
         become = await self._authorize(become)
         out = LiveLines("out", on_line, keep_bytes)
         err = LiveLines("err", on_line, keep_bytes)
+        killed = asyncio.Event()
         with closing(err), closing(out):
             if short and not stdin and self._pools is not None:
                 if become not in self._pools:
@@ -123,10 +124,14 @@ class LocalTarget:
                     on_stdout=out.feed,
                     on_stderr=err.feed,
                     on_kill=on_kill,
+                    on_children_killed=killed.set,
                 )
-        truncated = out.truncated or err.truncated
         return ExecResult(
-            exit_code=code, stdout=out.captured, stderr=err.captured, truncated=truncated
+            exit_code=code,
+            stdout=out.captured,
+            stderr=err.captured,
+            truncated=out.truncated or err.truncated,
+            killed_children=killed.is_set(),
         )
 
     async def put_file(

@@ -42,8 +42,9 @@ trap 'trap "" HUP TERM; pf_cleanup 2>/dev/null || { sleep 1; pf_cleanup 2>/dev/n
 trap 'exit 1' HUP TERM
 trap : PIPE
 pf_end() {
+  pf_killed=
   case $2 in '' | 0* | 1 | *[!0-9]* | "$pf_last") pf_code=126 ;; *) pf_wait "$@" ;; esac
-  printf '\036%s E %s\n' "$1" "$pf_code"
+  printf '\036%s E %s\n' "$1" "$pf_code$pf_killed"
   printf '\036%s\n' "$1" >&2
 }
 pf_wait() {
@@ -58,7 +59,7 @@ pf_kill_group() {
     [ "$pf_code" = 0 ] && kill -0 "-$1" 2>/dev/null || break
     sleep "0.$pf_delay" 2>/dev/null || { sleep 1; break; }
   done
-  kill -KILL "-$1" 2>/dev/null
+  kill -KILL "-$1" 2>/dev/null && pf_killed=' K'
 }
 # Stdin arrives as base64. Find a working decoder on first use: some BusyBox builds have no base64,
 # and older macOS has no -d.
@@ -134,9 +135,9 @@ def operation_text(
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
 
-    Stdout carries the marker ``P pid``, the output, and ``E code``; stderr ends with an empty
-    marker. A ``short`` script runs in a subshell without its own process group, which halves the
-    cost. Raises :class:`TargetError` for an invalid variable.
+    Stdout carries the marker ``P pid``, the output, and ``E code``, followed by ``K`` if children
+    were killed; stderr ends with an empty marker. A ``short`` script runs in a subshell without its
+    own process group, which halves the cost. Raises :class:`TargetError` for an invalid variable.
     """
     variables = [assignment(MARK, op)]
     variables += [assignment(name, value) for name, value in (env or {}).items()]

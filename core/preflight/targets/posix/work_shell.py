@@ -74,6 +74,7 @@ class Operation:
         self.pid = 0
         self.on_begin: Callable[[], None] = ignore
         self.code: int | None = None
+        self.killed_children = False
         self.started = asyncio.Event()
         self.ended = asyncio.Event()
         self.out = MarkerParser(token, on_stdout, self._on_stdout_marker)
@@ -97,7 +98,8 @@ class Operation:
                 self.started.set()
                 if fields[0] == "W":
                     self._code = 0
-            case ["E", code] if code.isdigit():
+            case ["E", code, *flags] if code.isdigit():
+                self.killed_children = "K" in flags
                 self._code = int(code)
             case _:
                 pass

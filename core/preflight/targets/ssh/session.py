@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack, closing
 from functools import partial
@@ -133,6 +134,7 @@ class PosixSession:
     ) -> ExecResult:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         pool, files = await self._pool(become), await self._files_for(become)
+        killed = asyncio.Event()
         async with AsyncExitStack() as stack:
             script_file = stdin_file = ""
             if len(source := script.encode("utf-8", "surrogateescape")) > MAX_SCRIPT_BYTES:
@@ -143,10 +145,13 @@ class PosixSession:
             err = stack.enter_context(closing(LiveLines("err", on_line, keep_bytes)))
             out = stack.enter_context(closing(LiveLines("out", on_line, keep_bytes)))
             async with pool.borrow() as shell:
-                code = await shell.run(command, out.feed, err.feed, on_kill)
-        truncated = out.truncated or err.truncated
+                code = await shell.run(command, out.feed, err.feed, on_kill, killed.set)
         return ExecResult(
-            stdout=out.captured, stderr=err.captured, exit_code=code, truncated=truncated
+            stdout=out.captured,
+            stderr=err.captured,
+            exit_code=code,
+            truncated=out.truncated or err.truncated,
+            killed_children=killed.is_set(),
         )
 
     async def put_file(

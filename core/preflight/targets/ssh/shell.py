@@ -135,6 +135,7 @@ class RemoteShell:
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None],
         on_kill: OnKill | None = None,
+        on_children_killed: Callable[[], None] | None = None,
     ) -> int:
         """Run a command and return its exit code.
 
@@ -161,6 +162,8 @@ class RemoteShell:
             status = await self._describe_interrupted(op)
             message = f"the connection was lost while the command ran: {status}"
             raise TargetError(f"{message}, and it is not run again", Reason.UNKNOWN_OUTCOME)
+        if operation.killed_children and on_children_killed is not None:
+            on_children_killed()
         return operation.code
 
     async def run_cleanup(self, command: Command, *, within_s: float) -> bool:

@@ -81,9 +81,9 @@ async def test_a_failure_names_the_code_and_the_last_error_line(bench: Workbench
     ("cmd", "hint"),
     [
         ("/bin/echo hi", r"use cmd: /bin/echo, and list the rest"),
-        ("echo a | wc -l", r"args: \[-c, '…'\]"),
+        ("echo a | wc -l", "write script instead"),
         ("no-such-program", "install it"),
-        ("it's odd", r"args: \[-c, '…'\]"),
+        ("it's odd", "write script instead"),
     ],
 )
 async def test_missing_executable_error_has_a_hint(bench: Workbench, cmd: str, hint: str) -> None:
@@ -121,7 +121,10 @@ async def test_reports_missing_working_dir(bench: Workbench) -> None:
 @pytest.mark.parametrize(
     ("args", "message"),
     [
-        ({}, "'cmd' is missing"),
+        ({}, "set either script or cmd"),
+        ({"cmd": "x", "script": "y"}, "set either script or cmd"),
+        ({"script": ""}, "a non-empty script"),
+        ({"script": "x\0"}, "NUL"),
         ({"cmd": ""}, "must be an executable"),
         ({"cmd": "x", "args": "a b"}, "must be a list"),
         ({"cmd": "x", "env": {"A-B": "c"}}, "not a valid variable name"),
@@ -135,3 +138,43 @@ async def test_check_rejects_invalid_params(
     with pytest.raises(ModuleError, match=message) as caught:
         await bench.check("shell", **args)
     assert caught.value.reason is Reason.INVALID_PARAMS
+
+
+async def test_script_gets_args_env_and_working_dir(bench: Workbench) -> None:
+    script = """printf '%s\\n' "$1" "$#" "$A" 'it'\\''s' | sort >out"""
+    params = {"args": ["-x $y", ""], "env": {"A": "a"}, "working_dir": str(bench.folder)}
+    await bench.converge("shell", script=script, creates="out", **params)
+    assert set((bench.folder / "out").read_text().splitlines()) == {"-x $y", "2", "a", "it's"}
+
+
+@pytest.mark.parametrize(
+    ("script", "code"),
+    [
+        ("(exit 3)\necho on", 3),
+        ("true | (exit 4)\necho on", 4),
+        ("no-such-program\necho on", 127),
+        ("false | true\necho on", 0),
+        ("false || true\necho on", 0),
+        ("set +e; false\necho on # a comment", 0),
+    ],
+)
+async def test_script_stops_at_a_failing_line(bench: Workbench, script: str, code: int) -> None:
+    if code:
+        with pytest.raises(ModuleError, match=f"the script ended with exit code {code}"):
+            await bench.apply("shell", script=script)
+    else:
+        await bench.apply("shell", script=script)
+    assert (("out", "on") in bench.lines) is (code == 0)
+
+
+async def test_unless_guards_a_script(bench: Workbench) -> None:
+    made = str(bench.folder / "made")
+    await bench.converge("shell", script='touch "$1"', args=[made], unless=["test", "-e", made])
+
+
+async def test_warns_when_a_background_child_is_killed(bench: Workbench) -> None:
+    await bench.apply("shell", script="true & wait")
+    assert bench.lines == []
+    await bench.apply("shell", script="nohup sleep 100 >/dev/null 2>&1 &")
+    [(_, warning)] = bench.lines
+    assert "setsid" in warning

@@ -101,8 +101,8 @@ def test_target_dependent_params_are_not_validated_early(tmp_path: Path, task: s
         ),
         ("rm -f /srv/x", "use cmd: rm, and list the rest under args"),
         ("sync ", "use cmd: sync"),
-        ("echo on > /run/x", "for a command line, use cmd: sh and args: [-c, '…']"),
-        ("LANG=C ls", "for a command line, use cmd: sh and args: [-c, '…']"),
+        ("echo on > /run/x", "for a command line, write script instead of cmd"),
+        ("LANG=C ls", "for a command line, write script instead of cmd"),
     ],
 )
 def test_command_line_in_cmd_is_rejected(tmp_path: Path, cmd: str, hint: str) -> None:

@@ -35,6 +35,9 @@ else {
         # A cmdlet, function or script.
         $arguments = @($request.arguments)
         & $command @arguments
+        if (-not $? -and $LASTEXITCODE) {
+            exit $LASTEXITCODE
+        }
         exit 0
     }
     $file = $command.Path
