@@ -79,17 +79,22 @@ CHECK_SIZE = r"""
 [ "$(wc -c <"$temporary")" -eq "$S" ] || die 'the transfer is incomplete'
 """
 
-# chown clears setuid and setgid, so it runs before chmod. If the owner can't be kept, those bits
-# are dropped unless requested. Without a requested mode, GNU cp also copies the ACL and SELinux
-# label.
+OWNER_ERROR = "it belongs to another account, and only root can keep that owner"
+
+# chown clears setuid and setgid, so it runs before chmod. If it fails, the owner must be right
+# already, and those bits are dropped unless requested. Without a requested mode, GNU cp also copies
+# the ACL and SELinux label.
 REPLACE = (
     FLUSH
+    + f"foreign='{OWNER_ERROR}'"
     + r"""
 flush "$temporary"
 mode=${M:-${old%%:*}} owner=${old#*:}
 owner=${owner%:*:*}
-if [ -n "$old" ] && ! chown "$owner" "$temporary" 2>/dev/null && [ -z "$M" ]; then
-  case $mode in ????) mode=${mode#?} ;; esac
+if [ -n "$old" ] && ! chown "$owner" "$temporary" 2>/dev/null; then
+  new=$(stat_of "$temporary")
+  case ${new#*:} in "${owner%:*}":*) ;; *) die "$foreign" ;; esac
+  [ -n "$M" ] || case $mode in ????) mode=${mode#?} ;; esac
 fi
 if [ -n "$old" ] && [ -z "$M" ]; then
   cp --attributes-only --preserve=all --no-preserve=ownership,timestamps,xattr -- \

@@ -1,9 +1,26 @@
-"""The ``directory`` module: create or remove a directory and set its permissions."""
+"""Creates or removes a directory.
+
+```yaml
+- name: Folder for the films
+  directory: {path: /srv/media/films, owner: kiosk, mode: "0755"}
+```
+
+## Parents
+
+New parents get the `owner` and `group` if they are inside the owner's home or another directory of
+that owner. So `/home/kiosk/.config` belongs to `kiosk`, while a new `/srv/media` above
+`/srv/media/films` belongs to root.
+
+## On Windows
+
+`mode`, `owner` and `group` are refused.
+"""
 
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Literal
 
 import msgspec
@@ -16,6 +33,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     GUARDED_PARENTS,
     PROTECTED,
@@ -24,6 +42,7 @@ from preflight.modules.support.inspection import (
     expect_creatable,
     expect_visible,
     expect_writable,
+    lint_wildcard,
     parse_path,
     path_script,
 )
@@ -42,6 +61,8 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.project.playbook.model import TaskSpec
 
 # The target repeats the test, because only it can resolve links in the parents.
 _GUARD = r"""
@@ -64,14 +85,18 @@ if [ -L "$full" ]; then rm -f -- "$full"; else rm -rf -- "$full"; fi
 
 
 class DirectoryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``mode``, ``owner`` and ``group`` apply to the directory, not to its contents."""
-
     path: Path_
+    """The directory. Missing parents are created."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes it recursively. System directories are never removed."""
     mode: Mode | int | None = None
+    """The octal permissions of the directory, not of its contents."""
     owner: Account | None = None
+    """The name or ID of its user. Its contents keep their owners."""
     group: Account | None = None
+    """The name or ID of its group."""
     access: Access = {}
+    """On Windows, [accounts that get access](../windows-modules.md#granting-access)."""
 
     def __post_init__(self) -> None:
         parse_mode(self.mode)
@@ -86,14 +111,12 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
     """Creates a directory with its parents, or removes one recursively."""
 
     def bind(self, args: Args) -> DirectoryParams:
-        """Validate the params for a POSIX target."""
         params = bind_directory(args)
         refuse_windows_path("path", params.path)
         refuse_access(params.access)
         return params
 
     def title(self, params: DirectoryParams) -> str:
-        """Return the path."""
         return params.path
 
     def resources(self, _params: DirectoryParams, state: PathState) -> Sequence[Resource]:
@@ -101,18 +124,15 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         return state.resources
 
     def inspect_script(self, params: DirectoryParams, ctx: TaskContext) -> str:
-        """Return the script that inspects the path."""
         permissions = params.permissions
         absent = params.ensure == "absent"
         guard = _removal_guard(params.path) if absent else permissions.guard_script(ctx)
         return path_script(params.path, ctx, stat=bool(permissions), guard=guard)
 
     def parse(self, params: DirectoryParams, result: ExecResult) -> PathState:
-        """Parse the inspection."""
         return parse_path(params.path, result)
 
     def diff(self, params: DirectoryParams, state: PathState) -> Diff:
-        """Compare existence and permissions."""
         path = params.path
         if params.ensure == "absent":
             return _diff_absent(path, state)
@@ -177,9 +197,34 @@ def _removal_guard(path: str) -> str:
     return assign(parent=parent, name=name, full="") + guard
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    yield from lint_wildcard(task.params, "path")
+    with suppress(ValueError):  # a template, or reported as an error
+        mode = parse_mode(str(task.params.get("mode"))) or 0
+        if unsearchable := ((mode & 0o444) >> 2) & ~mode:
+            fix = f'write "{mode | unsearchable:04o}"'
+            yield f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}"
+
+
+def _trial(machine: Machine) -> Trial:
+    """A directory in the temporary folder."""
+    folder = {"path": machine.path("folder")}
+    if machine.windows:
+        return ensure_trial("directory", folder, {}, {})
+    return ensure_trial("directory", folder, {"mode": "0700"}, {"mode": "0750"})
+
+
 BUILTIN = Builtin(
     DirectoryParams,
     ByRuntime(DirectoryModule(), "directory"),
     Requirements(runtimes=EVERYWHERE, batchable=True),
     validate=bind_directory,
+    category="files",
+    elevation=in_protected_folder("path"),
+    lint=_lint,
+    ansible={
+        "file": "{path: /srv/films}",
+        "acl": r"{path: 'C:\Exhibit', access: {Users: modify}}",
+    },
+    trial=_trial,
 )

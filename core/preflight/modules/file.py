@@ -1,9 +1,43 @@
-"""The ``file`` module: write or remove a file and set its permissions."""
+r"""Writes, copies or removes a file.
+
+At most one of `content`, `content_template`, `src` and `remote_src` may be set. Without them, an
+existing file keeps its content, and a missing one is created empty.
+
+```yaml
+- name: Player settings
+  file: {dest: /etc/player.conf, content: "volume=80\n", mode: "0644"}
+```
+
+## Permissions
+
+An existing file keeps the mode, owner and group that you omit. A new file gets mode 0644, or 0755
+if its source is executable. If the source is private and the copy will not be, the task warns
+unless you set `mode`. A file that holds a secret
+[needs a `mode`](../secrets.md#files-with-a-secret-in-them) too.
+
+Only root can keep the owner when it replaces another account's file. For any other login, the file
+becomes its own, with a warning.
+
+## Validating new content
+
+`validate` is a program and its arguments, run on the target without a shell. `%s` stands for a
+temporary file with the new content and the final name, mode and owner. It is in a hidden folder
+beside the destination, so relative includes do not resolve. Unless the program exits with 0, the
+task fails with its output and the old file stays. A dry run writes nothing, so it does not
+validate. If you start a shell yourself, pass `%s` as a separate argument, not inside the script.
+
+## On Windows
+
+`mode`, `owner` and `group` are refused. A diff shows content only if the ACL lets Everyone, Users,
+Authenticated Users or Interactive read the file, or with `show_diff: true`. For a new file, the
+nearest existing folder decides.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from typing import Literal
 
 import msgspec
@@ -15,7 +49,7 @@ from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.modules.support.content import (
     LARGE_BYTES,
     Content,
@@ -25,11 +59,13 @@ from preflight.modules.support.content import (
     display_content,
     put_content,
 )
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     PathState,
     expect_file,
     expect_visible,
     expect_writable,
+    lint_wildcard,
     parse_path,
     path_script,
 )
@@ -51,42 +87,54 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.redaction import is_private_mode, redact_content
+from preflight.modules.support.target_files import diff_leftover, remote_content, remove_leftover
 from preflight.modules.support.transfer.digests import known_digest, remember_digest
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.support.validator import check_validator, expect_valid
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
+from preflight.project.playbook.model import TaskSpec
 
 EMPTY = content_of(b"")
+_SOURCES = ("src", "remote_src", "content", "content_template")
+_BLOCK_TAG = re.compile(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b")
 
 
 class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``src`` and ``content_template`` name files on the controller.
-
-    Without them, ``remote_src`` (on the target) or ``content``, an existing file keeps its content.
-    """
-
     dest: Path_
+    """The file on the target. Missing parents are created as for [directory](directory.md)."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the file, and ignores its content and permissions."""
     src: ControllerPath | None = None
+    """A file on the controller to copy. It is searched beside the task's file, beside the playbook,
+    then in the project folder."""
     remote_src: Path_ | None = None
+    """A file on the target, or on a share that its account can read, to copy there. The diff shows
+    its checksum."""
     content: Scalar | None = None
+    """The text of the file. Blocks such as `{% if %}` need a `content_template` file."""
     content_template: ControllerPath | None = None
+    """A [template](../playbooks.md#templates) file on the controller, or inline template text as in
+    Preflight 1.0."""
     mode: Mode | int | None = None
+    """The octal [permissions](#permissions), such as `"0644"`."""
     owner: Account | None = None
+    """The name or ID of its user."""
     group: Account | None = None
+    """The name or ID of its group."""
     access: Access = {}
+    """On Windows, [accounts that get access](../windows-modules.md#granting-access)."""
     show_diff: bool | None = None
+    """Overrides whether the [diff is hidden](../modules.md#hidden-diffs)."""
     create_only: bool = False
+    """Writes the content only if the file is missing. Permissions are still corrected."""
     validate: list[str] | None = None
+    """A command that must [accept the new content](#validating-new-content) first, such as
+    `[visudo, -cf, "%s"]`."""
 
     def __post_init__(self) -> None:
-        names = ("src", "remote_src", "content", "content_template")
-        sources = [name for name in names if getattr(self, name) is not None]
+        sources = [name for name in _SOURCES if getattr(self, name) is not None]
         if len(sources) > 1:
             raise ValueError(f"{' and '.join(sources)} are mutually exclusive: remove one")
-        if self.ensure == "absent" and sources:
-            raise ValueError(f"ensure: absent and {sources[0]} contradict each other: remove one")
-        if self.ensure == "absent" and self.create_only:
-            raise ValueError("ensure: absent and create_only contradict each other: remove one")
         check_validator(self.validate)
         parse_mode(self.mode)
 
@@ -104,12 +152,20 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         is_large = self.content is not None and self.content.size >= LARGE_BYTES
         return known_digest(self.path, ctx) if is_large else None
 
+    def resumes(self, diff: Diff) -> bool:
+        """Return whether the change can use the data of an interrupted transfer."""
+        return bool(diff.steps) and self.content is not None and self.content.is_staged
+
+    @property
+    def has_private_source(self) -> bool:
+        """Whether ordinary users cannot read the source, and no ``mode`` says that they may."""
+        return self.content is not None and self.content.private and self.permissions.mode is None
+
 
 class FileModule(StateModule[DesiredFile, PathState]):
     """The platform-independent base of ``file``, which compares content by hash."""
 
     def bind(self, args: Args) -> DesiredFile:
-        """Validate the params."""
         params = bind_file(args)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         return DesiredFile(path=params.dest, params=params, permissions=permissions)
@@ -117,10 +173,11 @@ class FileModule(StateModule[DesiredFile, PathState]):
     async def load(self, args: Args, ctx: TaskContext) -> DesiredFile:
         """Validate the params, and read or render the content."""
         file = self.bind(args)
+        if file.params.ensure == "absent":
+            return file
         return msgspec.structs.replace(file, content=await _desired_content(file.params, ctx))
 
     def title(self, file: DesiredFile) -> str:
-        """Return the path."""
         return file.path
 
     def resources(self, _file: DesiredFile, state: PathState) -> Sequence[Resource]:
@@ -128,7 +185,6 @@ class FileModule(StateModule[DesiredFile, PathState]):
         return state.resources
 
     def diff(self, file: DesiredFile, state: PathState) -> Diff:
-        """Compare existence, content and permissions."""
         path, missing = file.path, state.kind == "missing"
         if file.params.ensure == "absent":
             return _diff_absent(path, state)
@@ -139,7 +195,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         differs = not missing and file.content is not None and file.content.sha256 != state.sha256
         changes = file.permissions.diff(path, state, replaced=differs)
         if not (missing or differs):
-            return Diff(changes=changes)
+            return Diff(changes=changes + diff_leftover(path, state))
         if not state.link:
             expect_writable(path, state)
         after = display_content(file.content or EMPTY)
@@ -151,11 +207,26 @@ class FileModule(StateModule[DesiredFile, PathState]):
             reusable=file.content is not None and not file.params.create_only,
         )
 
+    def warnings(
+        self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
+    ) -> Sequence[str]:
+        if not diff.steps:
+            return []
+        if file.has_private_source and not (state.private or is_windows(ctx)):
+            problem = f"the source of {file.path} is private, but every account can read the copy"
+            return [f'{problem}: set mode: "0600", or "0644" if that is intended']
+        sets_only_permissions = file.content is None and (file.permissions or file.params.access)
+        # An earlier task of a dry run may create the file.
+        if sets_only_permissions and not (file.params.create_only or ctx.pending_paths):
+            fix = "check the path, or set create_only: true if that is intended"
+            return [f"{file.path} does not exist, so an empty file is created: {fix}"]
+        return []
+
     def redact(
         self, file: DesiredFile, state: PathState, changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
-        """Hide the content if the file holds a secret, is private, or is about to be."""
-        private = state.private or is_private_mode(file.permissions.mode)
+        """Hide the content if the file holds a secret, or it is, was or will be private."""
+        private = state.private or is_private_mode(file.permissions.mode) or file.has_private_source
         return [
             redact_content(change, ctx, private=private, show_diff=file.params.show_diff)
             if change.path == file.path and file.content is not None
@@ -168,20 +239,20 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
     """``file`` on POSIX targets."""
 
     def bind(self, args: Args) -> DesiredFile:
-        """Validate the params for a POSIX target."""
         file = super().bind(args)
         refuse_windows_path("dest", file.path)
         refuse_access(file.params.access)
         return file
 
     def inspect_script(self, file: DesiredFile, ctx: TaskContext) -> str:
-        """Return the script that inspects the file."""
         guard = "" if file.params.ensure == "absent" else file.permissions.guard_script(ctx)
         sha256 = file.content.sha256 if file.content else None
-        return path_script(file.path, ctx, sha256=sha256, guard=guard, known=file.known_digest(ctx))
+        known = file.known_digest(ctx)
+        return path_script(
+            file.path, ctx, sha256=sha256, guard=guard, known=known, staging_folders=True
+        )
 
     def parse(self, file: DesiredFile, result: ExecResult) -> PathState:
-        """Parse the inspection."""
         return parse_path(file.path, result)
 
     async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
@@ -198,7 +269,9 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Remove the file, or write it atomically and set its permissions."""
-        path, permissions = file.path, file.permissions
+        path, permissions, content = file.path, file.permissions, file.content or EMPTY
+        if not file.resumes(diff):
+            await remove_leftover(state, ctx)
         if file.params.ensure == "absent":
             script = f"rm -f -- {quote_path(path)}"
             after = await self.run_change(script, file, ctx, error=f"cannot remove {path}")
@@ -207,8 +280,11 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         if diff.steps.get("write"):
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
-            await expect_valid(file.params.validate, state.real_path, file.content or EMPTY, ctx)
-            await put_content(path, file.content or EMPTY, permissions.mode, ctx)
+            if state.kind == "missing" and content.executable and permissions.mode is None:
+                permissions = msgspec.structs.replace(permissions, mode=0o755)
+            await expect_valid(file.params.validate, state.real_path, content, ctx, permissions)
+            await permissions.take_over(state, ctx)
+            await put_content(path, content, permissions.mode, ctx)
             if permissions.owner is None and permissions.group is None:
                 return Applied(message=message)
         script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"
@@ -235,13 +311,13 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
         with source_file("src", params.src, ctx) as source:
             return await content_at(source)
     if params.remote_src is not None:
-        from preflight.modules.support.target_files import remote_content  # rarely needed
-
         return await remote_content(params.remote_src, ctx)
     if params.content_template is not None:
         with source_file("content_template", params.content_template, ctx) as source:
             template = await asyncio.to_thread(read_limited, source)
-        return content_of(_render_template(params.content_template, template, ctx))
+            mode = source.stat().st_mode
+        rendered = _render_template(params.content_template, template, ctx)
+        return content_of(rendered).with_source_mode(mode)
     return None
 
 
@@ -275,10 +351,30 @@ def _diff_absent(path: str, state: PathState) -> Diff:
         raise ModuleError(message, obstacle=path)
     if not state.exists:
         expect_visible(path, state)
-        return Diff(message=f"{path} does not exist")
+        return Diff(changes=diff_leftover(path, state), message=f"{path} does not exist")
     expect_writable(path, state)
     changes = [Change(path=path, before="a file")]
     return Diff(changes=changes, message=f"{path} would be removed", reusable=True)
+
+
+def _lint(task: TaskSpec) -> Iterator[str]:
+    params, content = task.params, str(task.params.get("content"))
+    yield from lint_wildcard(params, "dest")
+    if params.get("ensure") == "absent":
+        for name in (*_SOURCES, "create_only"):
+            if params.get(name) not in (None, False):
+                yield f"ensure: absent removes the file and ignores {name}: remove one of them"
+    if content.endswith("\\n") and "\n" not in content:
+        yield "content ends with a literal \\n: use double quotes for a newline"
+    if tag := _BLOCK_TAG.search(content):
+        fix = "move the text to a file, and name that in content_template"
+        yield f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
+
+
+def _trial(machine: Machine) -> Trial:
+    """A file in the temporary folder."""
+    file = {"dest": machine.path("file.txt")}
+    return ensure_trial("file", file, {"content": "1"}, {"content": "2"})
 
 
 BUILTIN = Builtin(
@@ -288,4 +384,16 @@ BUILTIN = Builtin(
     validate=bind_file,
     sources=("src", "content_template"),
     templates=("content_template",),
+    category="files",
+    elevation=in_protected_folder("dest"),
+    lint=_lint,
+    ansible={
+        "copy": "{src: motd, dest: /etc/motd}",
+        "template": "{content_template: motd.j2, dest: /etc/motd}",
+        "file": "{dest: /etc/motd, ensure: absent}",
+        "acl": r"{dest: 'C:\Exhibit\player.ini', access: {Users: modify}}",
+    },
+    param_hints={"force": "write 'create_only: true' for force: false"},
+    trial=_trial,
+    creates_files=True,
 )

@@ -1,4 +1,18 @@
-"""The ``symlink`` module: create, redirect or remove a symbolic link."""
+"""Creates, redirects or removes a symbolic link.
+
+On POSIX the link is switched atomically. Its destination may be missing, which gives a warning
+unless `force` is set.
+
+```yaml
+- name: Activate the release
+  symlink: {path: /opt/player/current, to: releases/2.4}
+```
+
+## On Windows
+
+The link is absent for a moment, the destination must exist, and the account must be an
+administrator. An existing junction counts as a link. `owner` and `group` are refused.
+"""
 
 from __future__ import annotations
 
@@ -18,17 +32,20 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     PathState,
     expect_creatable,
     expect_visible,
     expect_writable,
+    lint_wildcard,
     parse_path,
     path_script,
 )
 from preflight.modules.support.params import Account, Path_, bind, quote_path, refuse_windows_path
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign
+from preflight.modules.support.trial import Machine, Trial
 
 # Moving the link into the parent folder renames it over the old one. Naming the old link instead
 # would move it into the folder that the link points to.
@@ -49,7 +66,7 @@ replace_link() {
 
 _INSPECT = r"""
 if [ -L "$link" ]; then
-  echo link
+  if [ -e "$link" ]; then echo link; else echo dangling; fi
   for flags in -ldn -ld; do
     ls $flags "$link" | { read -r _ _ user group _; printf '%s\n' "$user" "$group"; }
   done
@@ -65,14 +82,18 @@ printf '\000'
 
 
 class SymlinkParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``path`` is the link, and ``to`` its destination. ``force`` replaces a regular file."""
-
     path: Path_
+    """The link. Missing parents are created as for [directory](directory.md)."""
     to: Path_ | None = None
+    """Its destination. A relative one starts in the link's folder."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the link, and keeps its destination."""
     force: bool = False
+    """Replaces a regular file at `path`. A directory is never replaced."""
     owner: Account | None = None
+    """The user of the link itself."""
     group: Account | None = None
+    """The group of the link itself."""
 
     def __post_init__(self) -> None:
         if re.split(r"[\\/]", self.path)[-1] in ("", ".", ".."):
@@ -100,6 +121,7 @@ class LinkState(msgspec.Struct, frozen=True):
 
     link: PathState
     to: str
+    is_dangling: bool
 
 
 def diff_link(params: SymlinkParams, kind: str, to: str) -> list[Change]:
@@ -122,14 +144,12 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
     """``symlink`` on POSIX targets."""
 
     def bind(self, args: Args) -> SymlinkParams:
-        """Validate the params for a POSIX target."""
         params = bind(args, SymlinkParams)
         refuse_windows_path("path", params.path)
         refuse_windows_path("to", params.to or "")
         return params
 
     def title(self, params: SymlinkParams) -> str:
-        """Return the path."""
         return params.path
 
     def resources(self, params: SymlinkParams, state: LinkState) -> Sequence[Resource]:
@@ -138,25 +158,24 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
         return [path_resource(params.path), path_resource(f"{folder}/{name}")]
 
     def inspect_script(self, params: SymlinkParams, ctx: TaskContext) -> str:
-        """Return the script that inspects the link and its folder."""
         variables = f"link={quote_path(params.path)} to={quote_path(params.destination)}"
         guard = params.permissions.guard_script(ctx)
         return variables + _INSPECT + path_script(_sibling(params), ctx, stat=False, guard=guard)
 
     def parse(self, params: SymlinkParams, result: ExecResult) -> LinkState:
-        """Parse the inspection."""
         head, _, rest = result.stdout.partition(b"\0")
         path = params.path if result.exit_code else _sibling(params)
         folder = parse_path(path, msgspec.structs.replace(result, stdout=rest))
         values = head.decode(errors="replace").removesuffix("\n").split("\n", 5)
         kind, uid, gid, owner, group, to = [*values, *[""] * 5][:6]
+        is_dangling = kind == "dangling"
+        kind = "link" if is_dangling else kind
         link = msgspec.structs.replace(
             folder, kind=kind, uid=uid, gid=gid, owner=owner, group=group
         )
-        return LinkState(link, to)
+        return LinkState(link, to, is_dangling)
 
     def diff(self, params: SymlinkParams, state: LinkState) -> Diff:
-        """Compare the destination and the owner."""
         expect_visible(params.path, state.link)
         changes = diff_link(params, state.link.kind, state.to)
         changes += params.permissions.diff(params.path, state.link)
@@ -179,6 +198,9 @@ link={path} {assign(owner=permissions.owner, group=permissions.group)}
 mkdir -p "${{link%/*}}/" && replace_link {quote(params.to or "")} {path}"""
         error = f"cannot change {params.path}"
         after = await self.run_change(script, params, ctx, error=error, short=True)
+        if after and after.is_dangling and not params.force:
+            fix = "check 'to', which starts in the link's folder, or set force: true"
+            ctx.warn(f"{params.path} points to {params.to}, which does not exist: {fix}")
         return Applied(state=after, message=message)
 
 
@@ -187,8 +209,26 @@ def _sibling(params: SymlinkParams) -> str:
     return posixpath.join(posixpath.dirname(params.path), ".preflight-link")
 
 
+def _trial(machine: Machine) -> Trial:
+    """A link in the temporary folder."""
+    link = {"path": machine.path("link")}
+    folder, file = machine.path("linked"), machine.path("linked.txt")
+    return Trial(
+        create=[("directory", {"path": folder}), ("symlink", {**link, "to": folder})],
+        change=[("file", {"dest": file, "content": "1"}), ("symlink", {**link, "to": file})],
+        remove=[("symlink", {**link, "ensure": "absent"})],
+        privileged=machine.windows,
+    )
+
+
 BUILTIN = Builtin(
     SymlinkParams,
     ByRuntime(PosixSymlink(), "symlink"),
     Requirements(runtimes=EVERYWHERE, batchable=True),
+    category="files",
+    elevation=ALWAYS,
+    lint=lambda task: lint_wildcard(task.params, "path"),
+    ansible={"file": "{path: /opt/player/current, to: releases/2.4}"},
+    trial=_trial,
+    creates_files=True,
 )

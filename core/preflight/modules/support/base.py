@@ -99,6 +99,10 @@ class StateModule(ABC, Generic[P, S]):
         """Return ``changes`` without the values that must not be shown."""
         return ctx.hide_replaced_secrets(changes)
 
+    def warnings(self, _params: P, _state: S, _diff: Diff, _ctx: TaskContext, /) -> Sequence[str]:
+        """Return warnings about a change that its author may not have meant."""
+        return ()
+
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Inspect the target and report the difference."""
         params = await self.load(args, ctx)
@@ -109,6 +113,8 @@ class StateModule(ABC, Generic[P, S]):
         except PreflightError as exc:
             exc.resources = tuple(resources)
             raise
+        for warning in self.warnings(params, state, diff, ctx):
+            ctx.warn(warning)
         verdict = "would be changed" if diff.changes else "is up to date"
         return CheckResult(
             needs_change=bool(diff.changes),

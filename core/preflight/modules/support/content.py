@@ -16,6 +16,8 @@ from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.sources import file_digest, hash_in_thread
 from preflight.modules.support.inspection import MAX_SHOWN_BYTES
+from preflight.modules.support.redaction import is_private_mode
+from preflight.modules.support.transfer.staging import upload_file
 
 LARGE_BYTES = 4 * 1024 * 1024
 """The size from which uploads are resumable, and digests on the target are remembered."""
@@ -29,6 +31,18 @@ class Content(msgspec.Struct, frozen=True, kw_only=True):
     data: bytes | None = None
     path: Path | None = None
     remote_path: str = ""  # a file on the target, used instead of data and path
+    executable: bool = False  # its source file is
+    private: bool = False  # ordinary users cannot read its source file
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether it goes through a staging folder, where an interrupted transfer can resume."""
+        return bool(self.remote_path) or (self.path is not None and self.size >= LARGE_BYTES)
+
+    def with_source_mode(self, mode: int) -> Content:
+        """Return a copy that describes a source file with this mode."""
+        executable, private = bool(mode & stat.S_IXUSR), is_private_mode(mode)
+        return msgspec.structs.replace(self, executable=executable, private=private)
 
     def open(self) -> BinaryIO:
         """Open the content for reading. Raises ``OSError``."""
@@ -75,12 +89,8 @@ def display_content(content: Content | bytes) -> str:
 
 async def put_content(dest: str, content: Content, mode: int | None, ctx: TaskContext) -> None:
     """Upload the content to ``dest``. A large file resumes where an earlier upload ended."""
-    remote = bool(content.remote_path)
-    if remote or (content.path is not None and content.size >= LARGE_BYTES):
-        from preflight.modules.support.transfer.staging import (
-            upload_file,  # most runs have no large file
-        )
-
+    if content.is_staged:
+        remote = bool(content.remote_path)
         path, sha256 = content.remote_path or str(content.path), content.sha256
         try:
             await upload_file(dest, path, content.size, sha256, ctx, mode=mode, remote=remote)
@@ -106,5 +116,6 @@ def _content_at(path: Path) -> Content:
         if status.st_size <= MAX_SHOWN_BYTES:
             head = file.read(MAX_SHOWN_BYTES + 1)
             if len(head) <= MAX_SHOWN_BYTES:
-                return content_of(head)
-    return Content(sha256=file_digest(path), size=status.st_size, path=path)
+                return content_of(head).with_source_mode(status.st_mode)
+    content = Content(sha256=file_digest(path), size=status.st_size, path=path)
+    return content.with_source_mode(status.st_mode)

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 import shlex
+from collections.abc import Iterator
 
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.posix import FOLLOW, STAT
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
@@ -102,6 +104,13 @@ esac
 echo "signature=$signature"
 [ -z "$signature" ] || [ "$signature" != "$1" ] || hash=$2
 """
+_STAGING_FOLDERS = r"""
+path=$p; follow; names=
+for dir in "${path%/*}"/.preflight-partial-*; do
+  [ ! -d "$dir" ] || [ ! -w "$dir" ] || [ ! -w "${path%/*}/" ] || names="$names/${dir##*/}"
+done
+echo "staging_folders=${names#/}"
+"""
 # This comes last because it changes the working directory.
 _REAL_PATH = r"""
 path=$p; follow; dir=$path
@@ -131,6 +140,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     signature: str = ""  # changes with the content; only for large files
     size: int | None = None
     content: bytes | None = None  # only for a small file without the expected hash
+    staging_folders: tuple[str, ...] = ()  # the names of unfinished transfers in its real folder
     missing_parents: bool = False
     dangling_link: str = ""  # the path or an ancestor
     non_directory: str = ""  # an ancestor
@@ -154,6 +164,7 @@ def path_script(
     stat: bool = True,
     guard: str = "",
     known: tuple[str, str] | None = None,
+    staging_folders: bool = False,
 ) -> str:
     """Return the script that inspects ``path``, and its content if ``sha256`` is expected.
 
@@ -164,6 +175,8 @@ def path_script(
     lines = [guard, FOLLOW, f"p={quote_path(path)} {variables}"]
     if known is not None:
         lines.append(f'set -- {shlex.join(known)}\nif [ -f "$p" ]; then{_KNOWN_HASH}fi')
+    if staging_folders:
+        lines.append(_STAGING_FOLDERS)
     if ctx.pending_paths:  # an earlier task of this dry run may grant the missing access
         lines.append("echo assume_access=yes")
     return "\n".join([*lines, _KIND, _STAT if stat else "", _HASH if sha256 else "", _REAL_PATH])
@@ -202,6 +215,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
         content=content if has_content else None,
+        staging_folders=tuple(values.get("staging_folders", "").split("/")),
         missing_parents="missing_parents" in values,
         dangling_link=ancestor("dangling_link"),
         non_directory=ancestor("non_directory"),
@@ -263,3 +277,10 @@ def too_large_error(path: str) -> ModuleError:
 def dangling_link_error(link: str) -> ModuleError:
     """Return the error for a dangling link; it names no obstacle, as any task may repair it."""
     return ModuleError(f"{link} is a dangling link: create its destination, or remove it")
+
+
+def lint_wildcard(params: Args, name: str) -> Iterator[str]:
+    """Warn about a path to remove that looks like a pattern, and so matches nothing."""
+    literal = re.sub(r"\{\{.*?\}\}", "", str(params.get(name)))
+    if params.get("ensure") == "absent" and "*" in literal:
+        yield f"{name} is a literal path, so * is not expanded: list the paths in for_each"

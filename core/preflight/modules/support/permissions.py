@@ -9,6 +9,7 @@ import msgspec
 from preflight.errors import TargetError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
+from preflight.interfaces.posix import FLUSH
 from preflight.modules.support.inspection import NO_NAME, PathState
 from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
 from preflight.modules.support.script_output import assign, expect
@@ -36,6 +37,14 @@ while [ "$uid" != 0 ]; do
   fi
   case $rest in */*) dir=$dir/${rest%%/*} rest=${rest#*/} ;; *) break ;; esac
 done
+"""
+# A new file that is not ours either shows a file system without owners, such as FAT.
+_TAKE_OVER = r"""
+copy=${path%/*}/.preflight-owner-${path##*/}
+trap 'rm -f -- "$copy"' EXIT
+rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
+[ -O "$copy" ] || exit 0
+cp -p -- "$path" "$copy" && { flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
 """
 
 
@@ -115,6 +124,17 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         """Run :meth:`parents_script`."""
         if script := self.parents_script(path):
             expect(await ctx.exec(script, short=True), f"cannot create the parents of {path}")
+
+    async def take_over(self, state: PathState, ctx: TaskContext) -> None:
+        """Become the owner of another account's file, which a write would otherwise refuse."""
+        if not state.cannot_chmod:
+            return
+        path = state.real_path
+        result = await ctx.exec(f"{FLUSH}path={quote_path(path)}{_TAKE_OVER}")
+        expect(result, f"cannot replace {path}, which belongs to {state.owner}")
+        if result.text.strip() and self.owner is None:
+            problem = f"{path} belonged to {state.owner}, and only root could have kept that owner"
+            ctx.warn(f"{problem}: set become and owner to give it back")
 
     def apply_script(self, path: str) -> str:
         """Return a script that sets the permissions, the mode last as chown clears setuid bits."""

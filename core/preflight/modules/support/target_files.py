@@ -1,23 +1,32 @@
-"""Inspect, stage and validate single files on either kind of target."""
+"""Inspect and stage single files on either kind of target."""
 
 from __future__ import annotations
 
+import ntpath
+import posixpath
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Protocol
 
 from preflight.errors import ModuleError, PreflightError, Reason
+from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.by_runtime import ByRuntime, is_windows
-from preflight.modules.support.content import Content, put_content
+from preflight.modules.support.by_runtime import ByRuntime
+from preflight.modules.support.content import Content
 from preflight.modules.support.inspection import PathState, expect_file, parse_path, path_script
-from preflight.modules.support.script_output import error_lines, expect
+from preflight.modules.support.params import is_windows_path
+from preflight.modules.support.script_output import expect
 from preflight.modules.support.transfer.digests import known_digest, remember_digest
 from preflight.modules.support.transfer.http import Request, Response, send_with_curl
-from preflight.modules.support.transfer.staging import folders_of, split_path, staging_beside
-from preflight.modules.support.transfer.tree import Tree
+from preflight.modules.support.transfer.staging import (
+    folders_of,
+    split_path,
+    staged_name,
+    staging_beside,
+)
+from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
 from preflight.system.cancellation import run_shielded
 
 _CLEANUP_S = 15
@@ -45,7 +54,9 @@ class _PosixFiles(TargetFiles):
     async def inspect(
         self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, ctx: TaskContext, /
     ) -> PathState:
-        script = path_script(path, ctx, sha256=sha256, guard=guard, known=known)
+        script = path_script(
+            path, ctx, sha256=sha256, guard=guard, known=known, staging_folders=True
+        )
         state = parse_path(path, await ctx.exec(script, short=True))
         if sha256 and state.kind == "file" and not (state.sha256 or state.unreadable):
             message = f"cannot hash {path}: sha256sum not found on the target: install it"
@@ -88,12 +99,38 @@ async def remote_content(path: str, ctx: TaskContext) -> Content:
         result = await ctx.exec(f"wc -c <{shlex.quote(state.real_path)}")
         expect(result, f"cannot inspect {path}")
         size = int(result.text)
-    return Content(sha256=state.sha256, size=size, remote_path=state.real_path)
+    content = Content(
+        sha256=state.sha256, size=size, remote_path=state.real_path, private=state.private
+    )
+    return content if state.mode < 0 else content.with_source_mode(state.mode)
 
 
 async def open_staging_beside(path: str, ctx: TaskContext) -> Tree:
     """Create and list the staging folder for the file at a real path."""
     return await folders_of(ctx).open_staging(staging_beside(path, ctx))
+
+
+def staging_name(name: str) -> str:
+    """Return the name of the staging folder for the single file ``name``."""
+    return f"{STAGING_NAME}-{staged_name(name, '')[:8]}"
+
+
+def has_leftover(state: PathState) -> bool:
+    """Return whether an interrupted transfer to the inspected file has left its staging folder."""
+    paths = ntpath if is_windows_path(state.real_path) else posixpath
+    return staging_name(paths.basename(state.real_path)) in state.staging_folders
+
+
+def diff_leftover(path: str, state: PathState) -> list[Change]:
+    """Return the removal of such a folder, for a task that has nothing left to transfer."""
+    change = Change(path=f"{path} (unfinished transfer)", before="partial data")
+    return [change] if has_leftover(state) else []
+
+
+async def remove_leftover(state: PathState, ctx: TaskContext) -> None:
+    """Remove the staging folder of an interrupted transfer, if there is one."""
+    if has_leftover(state):
+        await remove_staging(staging_beside(state.real_path, ctx), ctx)
 
 
 async def remove_staging(root: str, ctx: TaskContext) -> None:
@@ -106,23 +143,3 @@ async def remove_staging(root: str, ctx: TaskContext) -> None:
 
     with suppress(PreflightError, TimeoutError):
         await run_shielded(remove(), within_s=_CLEANUP_S)
-
-
-async def validate_content(
-    command: Sequence[str], path: str, content: Content, ctx: TaskContext
-) -> None:
-    """Run ``command`` on a temporary file with the new content; raise if it fails."""
-    root = (await open_staging_beside(path, ctx)).root
-    # Validators such as systemd-analyze depend on the file's name.
-    separator = "\\" if is_windows(ctx) and "\\" in root else "/"
-    candidate = root + separator + split_path(path, ctx)[1]
-    argv = [argument.replace("%s", candidate) for argument in command]
-    try:
-        await put_content(candidate, content, None if is_windows(ctx) else 0o600, ctx)
-        result = await FILES.of(ctx).run(argv, ctx)
-    finally:
-        await remove_staging(root, ctx)
-    if result.exit_code:
-        cause = next(iter(error_lines(result)), f"exit code {result.exit_code}")
-        cause = cause.replace(candidate, split_path(path, ctx)[1])
-        raise ModuleError(f"validation with {argv[0]} failed, so the file was not written: {cause}")

@@ -2,8 +2,25 @@
 
 from __future__ import annotations
 
+from shlex import quote
+
+from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.content import Content
+from preflight.interfaces.posix import STAT
+from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.content import Content, put_content
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.script_output import error_lines, expect
+from preflight.modules.support.target_files import FILES, open_staging_beside, remove_staging
+from preflight.modules.support.transfer.staging import split_path
+
+_COPY_PERMISSIONS = r"""
+if [ -e "$path" ]; then
+  old=$(stat_of "$path") && owner=${old#*:} || exit
+  chown "${owner%:*:*}" "$candidate" 2>/dev/null
+  chmod "${old%%:*}" "$candidate" || exit
+fi
+"""
 
 
 def check_validator(command: list[str] | None) -> None:
@@ -13,10 +30,31 @@ def check_validator(command: list[str] | None) -> None:
 
 
 async def expect_valid(
-    command: list[str] | None, path: str, content: Content, ctx: TaskContext
+    command: list[str] | None,
+    path: str,
+    content: Content,
+    ctx: TaskContext,
+    permissions: Permissions | None = None,
 ) -> None:
-    """Raise if there is a ``validate`` command, and it rejects the content for ``path``."""
-    if command:
-        from preflight.modules.support.target_files import validate_content  # rarely needed
+    """Raise if there is a ``validate`` command, and it rejects the content for ``path``.
 
-        await validate_content(command, path, content, ctx)
+    The command sees a file with the final name and permissions, in a private folder.
+    """
+    if not command:
+        return
+    root, name = (await open_staging_beside(path, ctx)).root, split_path(path, ctx)[1]
+    candidate = root + ("\\" if is_windows(ctx) and "\\" in root else "/") + name
+    argv = [argument.replace("%s", candidate) for argument in command]
+    try:
+        await put_content(candidate, content, None, ctx)
+        if not is_windows(ctx):
+            script = f"{STAT}path={quote(path)} candidate={quote(candidate)}{_COPY_PERMISSIONS}"
+            script += (permissions or Permissions()).apply_script(candidate)
+            expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")
+        result = await FILES.of(ctx).run(argv, ctx)
+    finally:
+        await remove_staging(root, ctx)
+    if result.exit_code:
+        cause = next(iter(error_lines(result)), f"exit code {result.exit_code}")
+        cause = cause.replace(candidate, name)
+        raise ModuleError(f"validation with {argv[0]} failed, so the file was not written: {cause}")

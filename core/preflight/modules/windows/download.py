@@ -12,7 +12,6 @@ class WindowsDownload(DownloadModule):
     """Downloads a file, which inherits the permissions of its folder."""
 
     def bind(self, args: Args) -> DownloadParams:
-        """Validate the params for a Windows target."""
         params = bind(args, DownloadParams)
         reject_permissions(params)
         return params

@@ -10,6 +10,7 @@ from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.content import put_content
 from preflight.modules.support.inspection import PathState
 from preflight.modules.support.params import invalid, unsupported_on_windows
+from preflight.modules.support.target_files import remove_leftover
 from preflight.modules.support.validator import expect_valid
 from preflight.modules.windows.support.access import diff_access, grants
 from preflight.modules.windows.support.scripted import script
@@ -20,7 +21,6 @@ class WindowsFile(FileModule):
     """Writes or removes a file, which inherits the permissions of its folder."""
 
     def bind(self, args: Args) -> DesiredFile:
-        """Validate the params for a Windows target."""
         file = super().bind(args)
         if file.path.endswith("\\"):
             raise invalid(f"dest {file.path!r} is a folder path: add the file name")
@@ -38,7 +38,6 @@ class WindowsFile(FileModule):
         )
 
     def diff(self, file: DesiredFile, state: PathState) -> Diff:
-        """Compare existence, content and access."""
         diff = super().diff(file, state)
         if file.params.ensure == "absent":
             return diff
@@ -49,6 +48,8 @@ class WindowsFile(FileModule):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Write the file atomically, or remove it."""
+        if not file.resumes(diff):
+            await remove_leftover(state, ctx)
         if file.params.ensure == "absent":
             await ctx.call(script("remove-file"), {"path": state.real_path})
             return Applied(message=f"removed {file.path}")

@@ -28,6 +28,7 @@ class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
     size: int = 0
     content: bytes | None = None
     private: bool = False
+    staging_folders: tuple[str, ...] = ()
     rights: dict[str, tuple[int, int]] = {}
 
 
@@ -57,6 +58,7 @@ async def inspect_file(
         content=file.content,
         private=file.private,
         rights=file.rights,
+        staging_folders=file.staging_folders,
     )
 
 

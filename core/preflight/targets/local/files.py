@@ -14,6 +14,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import BinaryIO
 
+from preflight.interfaces.posix import OWNER_ERROR
 from preflight.interfaces.target import Sink
 from preflight.system.atomic import BINARY, sync_directory
 from preflight.system.cancellation import run_shielded
@@ -135,7 +136,9 @@ def _set_permissions(temporary: str, mode: int | None, old: os.stat_result | Non
         try:
             shutil.chown(temporary, old.st_uid, old.st_gid)
         except PermissionError:
-            old_mode &= ~_SPECIAL_BITS  # setuid must not pass to a different owner
+            if os.stat(temporary).st_uid != old.st_uid:
+                raise PermissionError(errno.EPERM, OWNER_ERROR) from None
+            old_mode &= ~_SPECIAL_BITS  # setgid must not pass to a different group
     # After chown, which clears the setuid and setgid bits.
     os.chmod(temporary, mode if mode is not None else old_mode)
 

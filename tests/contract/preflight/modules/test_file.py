@@ -8,12 +8,15 @@ import subprocess
 import tempfile
 from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.target import Become
+from preflight.modules import BUILTINS
+from preflight.modules.support.target_files import staging_name
 from tests.support.acl import acl_of, set_acl
 from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.modules import Workbench
@@ -284,7 +287,6 @@ async def test_template_error_names_its_file(bench: Workbench) -> None:
         ({"dest": "/x", "src": "nope"}, "No such file"),
         ({"dest": "/x", "content_template": "nope"}, "No such file"),
         ({"dest": "/x", "src": "a", "content": "b"}, "mutually exclusive"),
-        ({"dest": "/x", "ensure": "absent", "content": "b"}, "contradict"),
         ({"dest": "~/x", "content": "b"}, "which are not expanded"),
         ({"dest": "/x/", "content": "b"}, "names a folder"),
         ({"dest": "/x", "mode": "u+x"}, "octal"),
@@ -423,3 +425,100 @@ async def test_create_only_keeps_content_and_corrects_the_mode(bench, tmp_path):
     assert not (await bench.converge("file", **args, content="first")).reusable
     await bench.converge("file", **args, content="second", mode="0600")
     assert (file.read_text(), file.stat().st_mode & 0o777) == ("first", 0o600)
+
+
+async def test_absent_ignores_the_content(bench, tmp_path):
+    (tmp_path / "f").touch()
+    args = {"dest": str(tmp_path / "f"), "src": "missing", "create_only": True}
+    await bench.converge("file", **args, ensure="absent")
+
+
+@pytest.mark.parametrize(("old", "requested", "seen"), [(0, "440", "440"), (0o640, None, "640")])
+async def test_validate_sees_the_final_mode(bench, tmp_path, old, requested, seen):
+    if old:
+        (tmp_path / "f").touch(old)
+    args = {"dest": str(tmp_path / "f"), "content": "a", "mode": requested}
+    await bench.converge("file", **args, validate=["stat", "-c", "%a", "%s"])
+    assert bench.lines == [("out", seen)]
+
+
+@pytest.mark.parametrize("param", ["src", "remote_src", "content_template"])
+async def test_new_file_from_an_executable_source_is_executable(bench, tmp_path, param):
+    source, new, old = (tmp_path / name for name in ("source", "new", "old"))
+    source.write_text("true")
+    source.chmod(0o775)
+    old.touch(0o640)
+    for file in (new, old):
+        await bench.converge("file", dest=str(file), **{param: str(source)})
+    assert (mode(new), mode(old), bench.lines) == (0o755, 0o640, [])
+
+
+@pytest.mark.parametrize("param", ["src", "remote_src", "content_template"])
+async def test_private_source_is_neither_shown_nor_published_silently(bench, tmp_path, param):
+    source = tmp_path / "pin"
+    source.write_text("1234")
+    source.chmod(0o600)
+    args = {"dest": str(tmp_path / "copy"), param: str(source)}
+    await bench.check("file", **args, mode="0644")
+    assert bench.lines == []
+    (change,) = (await bench.check("file", **args)).redacted
+    assert "content hidden" in change.after
+    assert "every account can read the copy" in str(bench.lines)
+
+
+async def test_permissions_for_a_missing_file_warn(bench, tmp_path):
+    await bench.converge("file", dest=str(tmp_path / "a"))
+    await bench.converge("file", dest=str(tmp_path / "a"), mode="0600")
+    await bench.converge("file", dest=str(tmp_path / "b"), mode="0600", create_only=True)
+    assert bench.lines == []
+    await bench.converge("file", dest=str(tmp_path / "c"), mode="0600")
+    assert "an empty file is created" in str(bench.lines)
+
+
+@pytest.mark.parametrize(
+    "args", [{"content": "old"}, {"content": "new"}, {"ensure": "absent"}, {"mode": "0600"}]
+)
+@pytest.mark.parametrize("dest", ["film", "link"])
+async def test_next_run_removes_an_abandoned_transfer(bench, tmp_path, args, dest):
+    (tmp_path / "film").write_text("old")
+    (tmp_path / "link").symlink_to("film")
+    own, other = (tmp_path / staging_name(name) for name in ("film", "other"))
+    for folder in (own, other):
+        folder.mkdir()
+        (folder / "part").touch()
+    await bench.converge("file", dest=str(tmp_path / dest), **args)
+    assert (own.exists(), other.exists()) == (False, True)
+
+
+@needs_sudo
+async def test_replacing_the_file_of_another_account_warns(bench):
+    bench.ctx.become = Become(user="nobody")
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o777)
+        file = Path(folder, "f")
+        file.write_text("old")
+        file.chmod(0o4755)
+        await bench.converge("file", dest=str(file), content="new")
+        assert (file.owner(), mode(file), os.listdir(folder)) == ("nobody", 0o755, ["f"])
+    assert "belonged to root" in str(bench.lines)
+
+
+@pytest.mark.parametrize(
+    ("module", "params", "warning"),
+    [
+        ("file", {"content": "{%- if muted %}a{% endif %}"}, "{% if %} is written out as text"),
+        ("file", {"content": "date +{%s} {{ a }}"}, ""),
+        ("file", {"content": "a", "ensure": "absent"}, "ignores content"),
+        ("file", {"content": "a", "ensure": "{{ wanted }}"}, ""),
+        ("file", {"dest": "/logs/*.log", "ensure": "absent"}, "* is not expanded"),
+        ("file", {"dest": "/logs/{{ 2 * day }}", "ensure": "absent"}, ""),
+        ("symlink", {"path": "/logs/*", "ensure": "absent"}, "* is not expanded"),
+        ("directory", {"path": "/logs/*", "ensure": "absent"}, "* is not expanded"),
+        ("directory", {"mode": "0640"}, 'write "0750"'),
+        ("directory", {"mode": "2751"}, ""),
+    ],
+)
+def test_lint(module, params, warning):
+    found = "".join(BUILTINS[module].lint(SimpleNamespace(params=params)))
+    assert warning in found
+    assert bool(found) == bool(warning)

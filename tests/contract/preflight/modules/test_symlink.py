@@ -31,3 +31,11 @@ async def test_replaces_only_a_file_and_only_with_force(bench, tmp_path):
     assert file.read_text() == "data"
     await bench.converge("symlink", path=str(file), to="other", force=True)
     assert os.readlink(file) == "other"
+
+
+async def test_missing_destination_warns_unless_forced(bench, tmp_path):
+    await bench.converge("symlink", path=str(tmp_path / "a"), to=".")
+    await bench.converge("symlink", path=str(tmp_path / "a"), to="missing", force=True)
+    assert bench.lines == []
+    await bench.converge("symlink", path=str(tmp_path / "b"), to="missing")
+    assert "missing, which does not exist" in str(bench.lines)

@@ -70,4 +70,12 @@ else {
 if ($Params.sha256 -and $state.sha256 -ne $Params.sha256) {
     $state.private = Test-Private $path
 }
+try {
+    $folder = [IO.DirectoryInfo][IO.Path]::GetDirectoryName($path)
+    $state.staging_folders = @($folder.GetDirectories('.preflight-partial-*') | ForEach-Object { $_.Name })
+}
+catch {
+    # The folder is missing, or may not be listed.
+    $Error.Clear()
+}
 Send-PreflightResult $state
