@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import posixpath
-import shutil
-from collections.abc import AsyncGenerator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
+from itertools import accumulate
 from pathlib import Path
 from shlex import quote
 from typing import Annotated, NamedTuple
@@ -38,31 +38,38 @@ from preflight.modules.support.script_output import NEED, expect
 from preflight.modules.support.target_files import inspect_path, remote_content
 from preflight.modules.support.transfer.archives import (
     Index,
+    Member,
+    Unpack,
     load_index,
     read_archive,
     save_index,
+    split_name,
     stays_inside,
+    with_parents,
 )
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import batches
 from preflight.modules.support.transfer.names import match_names
 from preflight.modules.support.transfer.plan import SyncPlan
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.scratch import Scratch, run_abandonable, shared_scratch
-from preflight.modules.support.transfer.staging import Staging, expect_space, folders_of
-from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Excludes, Tree
+from preflight.modules.support.transfer.staging import Staging, disk_bytes, expect_space, folders_of
+from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Tree, without_excluded
 from preflight.modules.symlink import REPLACE_LINK
-from preflight.modules.sync import expect_capacity, fill_digests, runs_as_root
+from preflight.modules.sync import expect_capacity, fill_digests
 
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.
+# Each script has its own folder, as one from a lost connection may still be running.
 _UNPACK = r"""
-clean() { [ ! -d unpacked ] || { chmod -R u+rwX unpacked; rm -rf unpacked; }; }
-clean; trap clean EXIT
-mkdir unpacked || exit
-if [ "$(dd if="$archive" bs=2 count=1 2>/dev/null)" = PK ]; then
-  need unzip; LC_ALL=C.UTF-8 unzip -q -o "$archive" -d unpacked || [ $? = 1 ] || exit 1
+unpacked=unpacked-$$
+trap 'chmod -R u+rwX $unpacked; rm -rf $unpacked' EXIT
+mkdir $unpacked || exit
+if [ "$(dd if="$archive" bs=3 count=1 2>/dev/null)" = "$(printf 'PK\003')" ]; then
+  need unzip; LC_ALL=C.UTF-8 unzip -q -o "$archive" -d $unpacked || [ $? = 1 ] || exit 1
 else
-  need tar; tar -xof "$archive" -C unpacked || exit
+  need tar; tar -xof "$archive" -C $unpacked || exit
 fi
+chmod -R u+rwX $unpacked
 """
 
 
@@ -91,6 +98,7 @@ class Archive(NamedTuple):
     name: str
     path: str
     sha256: str
+    size: int
     on_target: bool
 
 
@@ -147,6 +155,16 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         message = f"{state.archive.name} would be unpacked to {params.dest}"
         return Diff(changes=changes, message=message)
 
+    def redact(
+        self,
+        _params: ArchiveParams,
+        state: ArchiveState | None,
+        _changes: list[Change],
+        ctx: TaskContext,
+    ) -> list[Change]:
+        changes = state.plan.changes(redacted=True) + state.links if state else []
+        return ctx.hide_replaced_secrets(changes)
+
     async def change(
         self, params: ArchiveParams, state: ArchiveState | None, _diff: Diff, ctx: TaskContext
     ) -> Applied[ArchiveState | None]:
@@ -155,8 +173,10 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         root, permissions = state.dest.root, state.permissions
         if not state.dest.exists:
             await permissions.create_parents(root, ctx)
-        staging = (await folders_of(ctx).open_staging(posixpath.join(root, STAGING_NAME))).root
-        if not state.plan.files or await self._stage_on_target(state, staging, ctx):
+        folder = posixpath.join(root, STAGING_NAME)
+        staged = await Staging(params.dest, folder, state.plan.files, ctx).open()
+        staging = staged.root
+        if not state.plan.files or await self._stage_on_target(state, staged, ctx):
             await Staging(params.dest, staging, state.plan.files, ctx).fill()
         else:
             await _stage_from_controller(state, staging, ctx)
@@ -176,15 +196,16 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             message=f"unpacked {state.archive.name} to {params.dest}: {state.plan.summary()}",
         )
 
-    async def extract(
-        self, archive: str, staging: str, files: Mapping[str, str], ctx: TaskContext
-    ) -> None:
-        """Unpack on the target. ``files`` maps names in the archive to names in ``staging``."""
-        lines = [f"cat unpacked/{quote(name)} >{part} || exit" for name, part in files.items()]
-        script = f"{NEED}archive={quote(archive)}; cd {quote(staging)} || exit{_UNPACK}"
+    async def extract(self, state: ArchiveState, staging: str, ctx: TaskContext) -> None:
+        """Write the plan's files to ``staging`` with the target's own tools."""
+        lines = [
+            f"cat $unpacked/{quote(part.source)} 1<>{part.name} || exit"
+            for part in state.plan.files
+        ]
+        script = f"{NEED}archive={quote(state.archive.path)}; cd {quote(staging)} || exit{_UNPACK}"
         expect(await ctx.exec(script + "\n".join(lines)), "cannot unpack")
 
-    async def _stage_on_target(self, state: ArchiveState, staging: str, ctx: TaskContext) -> bool:
+    async def _stage_on_target(self, state: ArchiveState, staged: Tree, ctx: TaskContext) -> bool:
         """Try the target's own tools, which saves the transfer. Return whether that worked."""
         # They unpack excluded entries too, so those must be harmless as well.
         if not state.archive.on_target or any(
@@ -193,12 +214,12 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             for name, member in state.members.items()
         ):
             return False
-        names = {part.source: part.name for part in state.plan.files}
-        needed_bytes = state.plan.needed_bytes + _total_bytes(state.members)
+        files = state.plan.files
+        sizes = [entry.size for entry in (*files, *state.members.values())]
         try:
-            expect_space(state.dest.root, needed_bytes, state.dest.free_bytes)
-            await self.extract(state.archive.path, staging, names, ctx)
-            digests = await folders_of(ctx).digests(staging, list(names.values()))
+            expect_space(state.dest.root, disk_bytes(sizes), staged.free_bytes)
+            await self.extract(state, staged.root, ctx)
+            digests = await folders_of(ctx).digests(staged.root, [part.name for part in files])
         except ModuleError as exc:
             ctx.warn(f"unpacking through the controller instead of on the target: {exc.message}")
             return False
@@ -222,9 +243,9 @@ async def _locate(params: ArchiveParams, ctx: TaskContext) -> Archive:
     if params.src is not None:
         with source_file("src", name, ctx) as path:
             sha256 = await hash_in_thread(file_digest, path)
-        return Archive(name, str(path), sha256, on_target=False)
+            return Archive(name, str(path), sha256, path.stat().st_size, on_target=False)
     content = await remote_content(name, ctx)
-    return Archive(name, content.remote_path, content.sha256, on_target=True)
+    return Archive(name, content.remote_path, content.sha256, content.size, on_target=True)
 
 
 @asynccontextmanager
@@ -237,30 +258,30 @@ async def _open_scratch(archive: Archive) -> AsyncGenerator[Scratch]:
         raise ModuleError(f"cannot unpack {archive.name}: {exc}", obstacle=archive.name) from exc
 
 
-async def _read(archive: Archive, scratch: Scratch, into: Path | None, ctx: TaskContext) -> Index:
+async def _read(
+    archive: Archive, scratch: Scratch, unpack: Unpack | None, ctx: TaskContext
+) -> Index:
     path = scratch.path / "archive" if archive.on_target else Path(archive.path)
-    if archive.on_target:
-        with path.open("wb") as file:
+    if archive.on_target and not path.exists():
+        scratch.expect_space(archive.size)
+        with (unfinished := path.with_suffix(".partial")).open("wb") as file:
             await ctx.get_file(archive.path, into=file)
-    index = await run_abandonable(partial(read_archive, path, into))
+        unfinished.replace(path)
+    if unpack:
+        scratch.expect_space(disk_bytes(unpack.sizes.values()))
+    index = await run_abandonable(partial(read_archive, path, unpack))
     if await hash_in_thread(file_digest, path) != archive.sha256:
         raise ValueError("it changed while it was read: try again with --checksum")
     return index
 
 
-def _total_bytes(index: Index) -> int:
-    return sum(member.size for member in index.values())
-
-
 async def _stage_from_controller(state: ArchiveState, staging: str, ctx: TaskContext) -> None:
     async with _open_scratch(state.archive) as scratch:
         async with scratch.lock:
-            marker = scratch.path / "unpacked"
-            if not marker.exists():
-                if _total_bytes(state.members) > shutil.disk_usage(scratch.path).free:
-                    raise ValueError(f"no space left in {scratch.path.parent} on the controller")
-                await _read(state.archive, scratch, scratch.path, ctx)
-                marker.touch()
+            unpacked = {path.name for path in scratch.path.iterdir()}
+            needed = state.plan.files.items()
+            if sizes := {sha256: part.size for part, sha256 in needed if sha256 not in unpacked}:
+                await _read(state.archive, scratch, Unpack(scratch.path, sizes), ctx)
         files = {
             part._replace(source=str(scratch.path / sha256)): sha256
             for part, sha256 in state.plan.files.items()
@@ -268,39 +289,74 @@ async def _stage_from_controller(state: ArchiveState, staging: str, ctx: TaskCon
         await Staging(state.dest.root, staging, files, ctx).fill()
 
 
-def _select_members(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
+def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
     """Map names in the folder to names in the archive. Raises ``ValueError``."""
+    excludes, has_backslashes = Excludes(params.exclude), dest.naming not in ("fat", "windows")
+    entries: list[tuple[list[str], str, str]] = []
+    for source in index:
+        path = source if has_backslashes else source.replace("\\", "/")
+        stripped, name = split_name(path, params.strip_components)
+        if name:
+            entries.append(([part for part in stripped if part != "."], name, source))
+    # A stripped folder such as __MACOSX can be excluded, but not the one that holds everything.
+    wanted = [
+        entry
+        for entry in entries
+        if not any(excludes.match_name(part, is_folder=True) for part in entry[0])
+    ]
     sources: dict[str, str] = {}
-    for source, member in index.items():
-        if name := "/".join(source.split("/")[params.strip_components :]):
-            other = sources.setdefault(name, source)
-            if other != source and {member.kind, index[other].kind} != {"directory"}:
-                raise ValueError(f"strip_components maps {other!r} and {source!r} to the same name")
-    kept = Excludes(params.exclude).filter(
-        {name: Entry(kind=index[source].kind) for name, source in sources.items()}
-    )
+    origins: dict[str, list[str]] = {}
+    for stripped, name, source in wanted or entries:
+        other = sources.get(name, source)
+        is_merged = index[source].kind == index[other].kind == "directory"
+        collides = origins.setdefault(name, stripped) != stripped and not is_merged
+        if collides and not _is_excluded(name, excludes):
+            problem = f"strip_components maps {other!r} and {source!r} to the same name"
+            raise ValueError(f"{problem}: exclude the top folder of one")
+        sources[name] = source
+    return sources
+
+
+def _is_excluded(name: str, excludes: Excludes) -> bool:
+    parents = list(accumulate(name.split("/"), posixpath.join))
+    return any(excludes.match(path, is_folder=path != name) for path in parents)
+
+
+def _select_members(
+    params: ArchiveParams, index: Index, dest: Tree
+) -> tuple[dict[str, Member], dict[str, str]]:
+    """Return the entries by their names in the folder, and their names in the archive."""
+    sources = _strip(params, index, dest)
+    members = with_parents((name, index[source]) for name, source in sources.items())
+    entries = {name: Entry(kind=member.kind) for name, member in members.items()}
+    kept = without_excluded(entries, Excludes(params.exclude))
+    listed = with_parents((name, members[name]) for name in kept if name in sources)
+    kept = [name for name in kept if name in listed]  # an implied folder needs content
     if not kept:
         raise ValueError("no entries are left: check the archive, strip_components and exclude")
     has_links = dest.naming not in ("fat", "windows")
     for name in kept:
-        member = index[sources[name]]
+        member = members[name]
         if member.kind == "special file" or (member.kind == "link" and not has_links):
             raise ValueError(f"the {member.kind} {name!r} is not supported here: exclude it")
         if member.kind == "link" and not stays_inside(name, member.link):
             raise ValueError(f"the link {name!r} may point outside the folder: exclude it")
-    return {spelling: sources[name] for name, spelling in match_names(kept, dest).items()}
+    spellings = match_names(kept, dest).items()
+    return (
+        {spelling: members[name] for name, spelling in spellings},
+        {spelling: sources.get(name, "") for name, spelling in spellings},
+    )
 
 
 async def _compare(
     params: ArchiveParams, archive: Archive, index: Index, ctx: TaskContext
 ) -> ArchiveState:
     excludes = Excludes(params.exclude)
-    dest = await folders_of(ctx).scan(params.dest, excludes.plain_names)
+    dest = await folders_of(ctx).scan(params.dest, excludes)
     try:
-        sources = _select_members(params, index, dest)
+        members, sources = _select_members(params, index, dest)
     except ValueError as exc:
         raise ModuleError(f"cannot unpack {archive.name}: {exc}", obstacle=archive.name) from exc
-    members = {name: index[source] for name, source in sources.items()}
     existing = {name: dest.entries[name] for name in members if name in dest.entries}
     for name, old in existing.items():
         if old.kind != members[name].kind:
@@ -309,15 +365,14 @@ async def _compare(
     same_size = [name for name, old in existing.items() if old.size == members[name].size]
     await fill_digests(dest, same_size, ctx)
     permissions = await PosixFolders(ctx).numeric(Permissions.of(None, params.owner, params.group))
-    plan = SyncPlan(params.dest, dest, permissions, keep_owners=runs_as_root(ctx))
+    plan = SyncPlan(params.dest, dest, permissions)
     for name, member in members.items():
         if member.kind != "link" or name in existing:  # the plan corrects only a link's owner
             entry = Entry(kind=member.kind, size=member.size, sha256=member.sha256)
-            plan.add(name, entry, sources[name])
-        if member.mode and name not in existing and name in plan.steps.access:
             mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
-            plan.steps.access[name] = plan.steps.access[name]._replace(mode=mode)
+            plan.add(name, entry, sources[name], mode if member.mode else None)
     plan.finish(excludes, delete=False)
+    plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     link_names = [name for name, old in existing.items() if old.kind == "link"]
     actual = await _read_links(dest.root, link_names, ctx)
     links = [

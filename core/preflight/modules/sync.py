@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
+from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule
@@ -30,17 +31,18 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.transfer.digests import known_digests, remember_digests
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.names import match_names
 from preflight.modules.support.transfer.plan import SyncPlan
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.staging import Staging, expect_space, folders_of
 from preflight.modules.support.transfer.tree import (
     STAGING_NAME,
-    Excludes,
     Tree,
     scan_source,
     unsupported_entry,
     walk_source,
+    without_excluded,
 )
 from preflight.system.cancellation import unwrap_exception_group
 
@@ -100,10 +102,10 @@ class SyncModule(StateModule[SyncParams, SyncState]):
 
     async def inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
         """List both folders and compare them."""
-        skip = Excludes(params.exclude).plain_names
+        excludes = Excludes(params.exclude)
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
-                listing = group.create_task(folders_of(ctx).scan(params.dest, skip))
+                listing = group.create_task(folders_of(ctx).scan(params.dest, excludes))
                 source = await _read_source(params, ctx)
         dest = listing.result()
         _refuse_dangerous(params, source, dest, ctx)
@@ -121,6 +123,11 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         # Reusing the plan also means that nothing is deleted that the check did not list.
         return Diff(changes=changes, message=message, reusable=True)
 
+    def redact(
+        self, _params: SyncParams, state: SyncState, _changes: list[Change], ctx: TaskContext
+    ) -> list[Change]:
+        return ctx.hide_replaced_secrets(state.plan.changes(redacted=True))
+
     async def change(
         self, params: SyncParams, state: SyncState, _diff: Diff, ctx: TaskContext
     ) -> Applied[SyncState]:
@@ -131,7 +138,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         staging, remote = posixpath.join(state.dest.root, STAGING_NAME), params.src is None
         staged = await Staging(params.dest, staging, plan.files, ctx, remote=remote).fill()
         await folders.commit(state.dest, plan.steps)
-        dest = await folders.scan(params.dest, Excludes(params.exclude).plain_names)
+        dest = await folders.scan(params.dest, Excludes(params.exclude))
         verified = {part.name: sha256 for part, sha256 in plan.files.items()}
         for name, entry in dest.entries.items():  # avoid reading the same files a second time
             part, old = plan.steps.moves.get(name), state.dest.entries.get(name)
@@ -155,11 +162,6 @@ def expect_capacity(path: str, dest: Tree, plan: SyncPlan) -> None:
     expect_space(path, plan.needed_bytes, dest.free_bytes)
 
 
-def runs_as_root(ctx: TaskContext) -> bool:
-    """Return whether the task runs as root on the target."""
-    return ctx.become.user == "root" if ctx.become else ctx.target.account.uid == 0
-
-
 def list_source(folder: Path, exclude: Sequence[str]) -> list[str]:
     """Return the names to copy from ``folder``. Raises ``OSError`` or ``ModuleError``."""
     return [name for name, _ in walk_source(str(folder), Excludes(exclude))]
@@ -173,11 +175,12 @@ async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
         except OSError as exc:
             reason = f"{exc.filename}: {exc.strerror}"
             raise invalid(f"cannot read src {params.src!r} on the controller: {reason}") from exc
-    source = await folders_of(ctx).scan(params.remote_src or "", excludes.plain_names)
+    source = await folders_of(ctx).scan(params.remote_src or "", excludes)
     if not source.exists:
         hint = "check the path, and that this account may read it"
         raise ModuleError(f"remote_src {params.remote_src} was not found on the target: {hint}")
-    source.entries = excludes.filter(source.entries)
+    source.entries = without_excluded(source.entries, excludes)
+    source.expect_readable(source.entries)
     for name, entry in source.entries.items():
         if entry.kind not in ("file", "directory"):
             raise unsupported_entry(f"{source.root}/{name}", entry.kind)
@@ -223,10 +226,11 @@ async def _compare(
         and old.size == entry.size
     ]
     await fill_digests(dest, same_size, ctx)
-    plan = SyncPlan(params.dest, dest, permissions, keep_owners=runs_as_root(ctx))
+    plan = SyncPlan(params.dest, dest, permissions)
     for name, spelling in names.items():
         plan.add(spelling, source.entries[name], f"{source.root}/{name}")
     plan.finish(Excludes(params.exclude), delete=params.delete)
+    plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     return SyncState(source, dest, permissions, plan)
 
 

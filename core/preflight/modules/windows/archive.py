@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.archive import ArchiveModule, ArchiveParams
+from preflight.modules.archive import ArchiveModule, ArchiveParams, ArchiveState
 from preflight.modules.support.params import bind
 from preflight.modules.support.transfer.folders import batches
 from preflight.modules.windows.file import reject_permissions
@@ -22,13 +20,15 @@ class WindowsArchive(ArchiveModule):
         reject_permissions(params)
         return params
 
-    async def extract(
-        self, archive: str, staging: str, files: Mapping[str, str], ctx: TaskContext
-    ) -> None:
-        """Unpack a zip file with .NET."""
-        for batch in batches([{"name": name, "part": part} for name, part in files.items()]):
+    async def extract(self, state: ArchiveState, staging: str, ctx: TaskContext) -> None:
+        """Unpack a zip file with .NET, which may decode the names differently."""
+        files = [
+            {"position": state.members[part.source].position, "part": part.name}
+            for part in state.plan.files
+        ]
+        for batch in batches(files):
             result = await ctx.call(
-                script("unzip"), {"path": archive, "staging": staging, "files": batch}
+                script("unzip"), {"path": state.archive.path, "staging": staging, "files": batch}
             )
             if result["error"]:
                 raise ModuleError(

@@ -9,6 +9,7 @@ import msgspec
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import Commit, batches
 from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree
 from preflight.modules.windows.support.scripted import run_check, script
@@ -22,6 +23,11 @@ class _Listing(msgspec.Struct):
     entries: list[str]
     free_bytes: int | None
     protected: bool
+    unreadable: set[str]
+
+
+class _Private(msgspec.Struct):
+    names: set[str]
 
 
 class _Digests(msgspec.Struct):
@@ -34,9 +40,15 @@ class WindowsFolders:
     def __init__(self, ctx: TaskContext) -> None:
         self._ctx = ctx
 
-    async def scan(self, path: str, skip: Sequence[str] = ()) -> Tree:
+    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
         """List a folder."""
-        listing = await run_check("folder", {"path": path, "skip": list(skip)}, _Listing, self._ctx)
+        globs = excludes.portable() if excludes else []
+        query = {
+            "path": path,
+            "skip_names": [glob.text.replace("`", "``") for glob in globs if not glob.anchored],
+            "skip_paths": [glob.text.replace("`", "``") for glob in globs if glob.anchored],
+        }
+        listing = await run_check("folder", query, _Listing, self._ctx)
         entries: dict[str, Entry] = {}
         for record in listing.entries:
             kind, size, written, created, stable, name = record.split(" ", 5)
@@ -52,7 +64,17 @@ class WindowsFolders:
             free_bytes=listing.free_bytes,
             naming="windows",
             protected=listing.protected,
+            unreadable=listing.unreadable,
         )
+
+    async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
+        """Judge by the access rules of each file, or of the nearest folder for a new one."""
+        existing = {name: dest.nearest(name) for name in names}
+        private: set[str] = set()
+        for batch in batches(sorted(set(existing.values()))):
+            query = {"root": dest.root, "names": batch}
+            private |= (await run_check("private", query, _Private, self._ctx)).names
+        return {name for name in names if existing[name] in private}
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:
         """Hash files."""

@@ -2,47 +2,73 @@
 
 from __future__ import annotations
 
+import bz2
+import gzip
 import hashlib
+import io
 import lzma
 import re
 import secrets
 import stat
+import struct
 import tarfile
 import zipfile
 import zlib
-from collections.abc import Callable, Generator, Iterator
-from contextlib import closing, nullcontext
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
+from contextlib import closing, nullcontext, suppress
 from pathlib import Path
 from typing import IO, NamedTuple, cast
 
 import msgspec
 
+from preflight.events.types import format_bytes
 from preflight.interfaces.digest_cache import load_digests, save_digests
-from preflight.modules.support.transfer.tree import Kind, parent_of
+from preflight.modules.support.transfer.tree import MAX_DEPTH, Kind, parent_of
 
 MAX_ENTRIES = 100_000
-_BLOCK_BYTES = 1024 * 1024
+_MAX_NAMES_CHARS = 20_000_000
+_MAX_UNPACKED_BYTES = 10**12
+_MAX_HEADER_BYTES = 1024 * 1024
 _MAX_PATH_CHARS = 4096
+_BLOCK_BYTES = 1024 * 1024
+_CACHE = "archive index 2"  # a new number discards the indexes that earlier releases stored
 _ZIP_UNIX = 3
+_ZIP_UTF8_FLAG = 0x800
+_ZIP_UNICODE_PATH = 0x7075
+_DECOMPRESSORS = (gzip.open, bz2.open, lzma.open)
+_DAMAGED = (tarfile.TarError, zipfile.BadZipFile, zlib.error, lzma.LZMAError, EOFError)
 
 
 class Member(NamedTuple):
-    """An entry of an archive. ``mode`` is 0 if unknown; a file with ``link`` is a hard link."""
+    """An entry of an archive. ``mode`` is 0 if unknown; a file with ``link`` is a hard link.
+
+    ``position`` counts the entries before it.
+    """
 
     kind: Kind
     mode: int = 0
     size: int = 0
     link: str = ""
     sha256: str = ""
+    position: int = 0
 
 
 Index = dict[str, Member]
-"""The entries of an archive by their normalized names, including all parent folders."""
+"""The entries of an archive in order. Names keep each ``.``, which counts as a component."""
+
+_Members = Iterator[tuple[str, Member, IO[bytes] | None]]
+
+
+class Unpack(NamedTuple):
+    """The files to write to ``folder`` under their digests. ``sizes`` has those as its keys."""
+
+    folder: Path
+    sizes: Mapping[str, int]
 
 
 def load_index(sha256: str) -> Index:
     """Return the remembered index of the archive with this digest, or an empty one."""
-    records = load_digests("archive", sha256).items()
+    records = load_digests(_CACHE, sha256).items()
     try:
         return {name: msgspec.json.decode(member, type=Member) for name, (member, _) in records}
     except msgspec.DecodeError:
@@ -55,115 +81,231 @@ def save_index(sha256: str, index: Index) -> None:
         name: (msgspec.json.encode(member).decode(), member.sha256)
         for name, member in index.items()
     }
-    save_digests(records, "archive", sha256)
+    save_digests(records, _CACHE, sha256)
 
 
-def read_archive(path: Path, into: Path | None, checkpoint: Callable[[], None]) -> Index:
-    """Index an archive, and write its files ``into`` a folder, named by their digests.
-
-    Blocks. Raises ``ValueError`` for a damaged or unsafe archive, and ``OSError``.
-    """
+def read_archive(path: Path, unpack: Unpack | None, checkpoint: Callable[[], None]) -> Index:
+    """Index an archive. Blocks, and raises ``OSError``, or ``ValueError`` for a bad archive."""
     index: Index = {}
+    latest: Index = {}
+    limits, sizes = _Limits(), set(unpack.sizes.values() if unpack else ())
     try:
-        with closing(_members(path)) as members:
-            for raw_name, header, stream in members:
+        with closing(_members(path, checkpoint)) as members:
+            for position, (raw_name, header, stream) in enumerate(members):
                 checkpoint()
-                name, member = _normalize(raw_name), header
+                limits.count(raw_name + header.link, header.size)
+                name, member = _checked_name(raw_name), header._replace(position=position)
                 if stream is not None:
-                    member = header._replace(sha256=_read_file(stream, into, checkpoint))
+                    wanted = unpack if header.size in sizes else None
+                    member = member._replace(sha256=_read_file(stream, wanted, checkpoint))
                 elif header.kind == "file":
-                    member = index.get(_normalize(header.link))
-                    if member is None or member.kind != "file":
+                    member = latest.get(_without_dots(_checked_name(header.link)))
+                    if member is None or member.kind == "directory":
                         raise ValueError(f"the hard link {name!r} points to a missing file")
-                _add(index, name, member)
-    except (tarfile.TarError, zipfile.BadZipFile, zlib.error, lzma.LZMAError, EOFError) as exc:
+                old = latest.get(plain := _without_dots(name), member)
+                if (old.kind, old.link) != (member.kind, member.link):
+                    raise ValueError(f"it has conflicting entries for {name!r}")
+                index.pop(name, None)
+                index[name] = latest[plain] = member
+    except (*_DAMAGED, gzip.BadGzipFile, UnicodeError, RecursionError) as exc:
         raise ValueError("it is damaged, or not a zip, tar, tar.gz, tar.bz2 or tar.xz") from exc
     except RuntimeError as exc:
         raise ValueError("it is encrypted, or uses an unsupported compression: repack it") from exc
+    if latest.pop("", Member("directory")).kind != "directory":
+        raise ValueError("it has a file without a name")
+    with_parents(latest.items())
     return index
+
+
+def with_parents(members: Iterable[tuple[str, Member]]) -> Index:
+    """Add the folders that an archive only implies. Raises ``ValueError``."""
+    index, limits = dict(members), _Limits()
+    for name in list(index):
+        limits.count(name)
+        parent = parent_of(name)
+        while parent and parent not in index:
+            limits.count(parent)
+            index[parent] = Member("directory")
+            parent = parent_of(parent)
+        if parent and index[parent].kind != "directory":
+            raise ValueError(f"the entry {name!r} is below the {index[parent].kind} {parent!r}")
+    return index
+
+
+def split_name(name: str, strip_components: int) -> tuple[list[str], str]:
+    """Return the leading parts that ``tar --strip-components`` removes, and the rest."""
+    parts = name.split("/")
+    return parts[:strip_components], _without_dots("/".join(parts[strip_components:]))
 
 
 def stays_inside(name: str, link: str) -> bool:
     """Return whether a link stays in the folder. A ``..`` after a name could follow a link out."""
-    parts = [part for part in link.split("/") if part not in ("", ".")]
-    levels_up = parts.count("..")
-    is_relative = bool(link) and link.isprintable() and not link.startswith("/")
-    return is_relative and levels_up <= name.count("/") and ".." not in parts[levels_up:]
+    parts = _without_dots(link).split("/")
+    levels_up, depth = parts.count(".."), _without_dots(name).count("/")
+    is_relative = bool(link) and not re.search(r"^/|[\x00-\x1f]", link)
+    return is_relative and levels_up <= depth and ".." not in parts[levels_up:]
 
 
-def _normalize(name: str) -> str:
-    parts = re.split(r"[\\/]", name)  # PowerShell 5.1 writes zip files with backslashes
-    if ".." in parts or re.match(r"[\\/]|[A-Za-z]:", name):
+class _Limits:
+    def __init__(self) -> None:
+        self._entries = self._chars = self._bytes = 0
+
+    def count(self, name: str, size: int = 0) -> None:
+        self._entries += 1
+        self._chars += len(name)
+        self._bytes += size
+        if self._entries > MAX_ENTRIES:
+            raise ValueError(f"it has more than {MAX_ENTRIES} entries: split it")
+        if self._chars > _MAX_NAMES_CHARS:
+            raise ValueError(f"its names have more than {_MAX_NAMES_CHARS} characters: split it")
+        if self._bytes > _MAX_UNPACKED_BYTES:
+            raise ValueError(f"it holds more than {format_bytes(_MAX_UNPACKED_BYTES)}: split it")
+
+
+def _without_dots(name: str) -> str:
+    return "/".join(part for part in name.split("/") if part not in ("", "."))
+
+
+def _checked_name(name: str) -> str:
+    """Return a name without doubled and final slashes. Raises ``ValueError``."""
+    if len(name) > _MAX_PATH_CHARS:
+        raise ValueError(f"the name {name[:100]!r} has more than {_MAX_PATH_CHARS} characters")
+    _expect_unicode(name)
+    parts = [part for part in name.split("/") if part]
+    # Dropbox writes an entry "/" for the folder itself. Windows also splits at a backslash.
+    if ".." in re.split(r"[\\/]", name) or (parts and re.match(r"/|[A-Za-z]:[\\/]", name)):
         raise ValueError(f"the entry {name!r} points outside the folder")
-    if len(name) > _MAX_PATH_CHARS or re.search(r"[\ud800-\udfff]", name):
-        raise ValueError(f"the name {name[:100]!r} is too long, or not valid UTF-8")
-    return "/".join(part for part in parts if part not in ("", "."))
+    if len(parts) > MAX_DEPTH:
+        raise ValueError(f"the entry {name[:100]!r} is more than {MAX_DEPTH} folders deep")
+    return "/".join(parts)
 
 
-def _add(index: Index, name: str, member: Member) -> None:
-    old = index.get(name) if name else Member("directory")
-    if old is not None and (old.kind, old.link) != (member.kind, member.link):
-        raise ValueError(f"it has conflicting entries for {name!r}")
-    if name:
-        index[name] = member
-    parent = name
-    while parent := parent_of(parent):
-        if index.setdefault(parent, Member("directory")).kind != "directory":
-            raise ValueError(f"the entry {name!r} is below the {index[parent].kind} {parent!r}")
-    if len(index) > MAX_ENTRIES:
-        raise ValueError(f"it has more than {MAX_ENTRIES} entries: split it")
+def _expect_unicode(name: str) -> None:
+    if re.search(r"[\ud800-\udfff]", name):
+        raise ValueError(f"the name {name[:100]!r} is not valid UTF-8: rename it and repack")
 
 
-def _read_file(stream: IO[bytes], into: Path | None, checkpoint: Callable[[], None]) -> str:
-    digest, temporary = hashlib.sha256(), into and into / secrets.token_hex(8)
+def _read_file(stream: IO[bytes], unpack: Unpack | None, checkpoint: Callable[[], None]) -> str:
+    digest, temporary = hashlib.sha256(), unpack and unpack.folder / secrets.token_hex(8)
     with stream, temporary.open("wb") if temporary else nullcontext() as file:
         while block := stream.read(_BLOCK_BYTES):
             checkpoint()
             digest.update(block)
             if file:
                 file.write(block)
-    if temporary:
-        temporary.replace(temporary.with_name(digest.hexdigest()))
+    if unpack and temporary:
+        final = unpack.folder / digest.hexdigest()
+        if final.name in unpack.sizes and not final.exists():
+            temporary.replace(final)
+        else:
+            temporary.unlink()
     return digest.hexdigest()
 
 
-def _members(path: Path) -> Generator[tuple[str, Member, IO[bytes] | None]]:
-    # A tar file that ends with a zip file would also pass for a zip file.
-    yield from _tar_members(path) if tarfile.is_tarfile(path) else _zip_members(path)
+def _members(
+    path: Path, checkpoint: Callable[[], None]
+) -> Generator[tuple[str, Member, IO[bytes] | None]]:
+    # Zip comes last, because a tar file that ends with a zip file would pass for one.
+    for opener in (open, *_DECOMPRESSORS):
+        with opener(path, "rb") as file:
+            stream, archive = _HeaderLimit(cast("IO[bytes]", file)), None
+            with suppress(*_DAMAGED, OSError):
+                archive = tarfile.TarFile(fileobj=cast("IO[bytes]", stream), encoding="utf-8")
+            if archive is not None:
+                yield from _tar_members(archive, stream, checkpoint)
+                return
+    yield from _zip_members(path)
 
 
-def _tar_members(path: Path) -> Iterator[tuple[str, Member, IO[bytes] | None]]:
-    with tarfile.open(path, encoding="utf-8") as archive:
-        for info in archive:
-            if info.isfile():
-                yield info.name, Member("file", info.mode, info.size), archive.extractfile(info)
-            elif info.issym() or info.islnk():
-                member = Member("link" if info.issym() else "file", link=info.linkname)
-                yield info.name, member, None
-            else:
-                member = Member("directory" if info.isdir() else "special file", info.mode)
-                yield info.name, member, None
-        # tarfile stops silently at a damaged header, and before the checksum of the compression.
-        stream = cast("IO[bytes]", archive.fileobj)
-        if stream.tell() < archive.offset + tarfile.BLOCKSIZE:
-            raise EOFError
-        while block := stream.read(_BLOCK_BYTES):
-            if block.strip(b"\0"):
-                raise tarfile.ReadError
+class _HeaderLimit:
+    """A file that allows ``allowance`` more bytes, as tarfile loads headers of any size."""
+
+    def __init__(self, file: IO[bytes]) -> None:
+        self._file = file
+        self.allowance: int | None = _MAX_HEADER_BYTES
+
+    def read(self, size: int) -> bytes:
+        if self.allowance is not None:
+            self.allowance -= size
+            if size < 0 or self.allowance < 0:
+                raise ValueError(f"it has a header of more than {format_bytes(_MAX_HEADER_BYTES)}")
+        return self._file.read(size)
+
+    def seek(self, offset: int, whence: int = io.SEEK_SET) -> int:
+        return self._file.seek(offset, whence)
+
+    def tell(self) -> int:
+        return self._file.tell()
+
+    def seekable(self) -> bool:
+        return True
 
 
-def _zip_members(path: Path) -> Iterator[tuple[str, Member, IO[bytes] | None]]:
+def _tar_members(
+    archive: tarfile.TarFile, stream: _HeaderLimit, checkpoint: Callable[[], None]
+) -> _Members:
+    while info := archive.next():
+        stream.allowance = None
+        mode = info.mode | stat.S_IFREG  # so that mode 000 is not taken for unknown
+        if info.isfile():
+            yield info.name, Member("file", mode, info.size), archive.extractfile(info)
+        elif info.issym() or info.islnk():
+            _expect_unicode(info.linkname)
+            yield info.name, Member("link" if info.issym() else "file", link=info.linkname), None
+        else:
+            yield info.name, Member("directory" if info.isdir() else "special file", mode), None
+        # tarfile keeps every entry, and these can be large.
+        info.pax_headers, info.sparse, info.uname, info.gname = {}, None, "", ""
+        stream.allowance = _MAX_HEADER_BYTES
+    # tarfile stops silently at a damaged header, and before the checksum of the compression.
+    stream.allowance = None
+    if stream.tell() < archive.offset + tarfile.BLOCKSIZE:
+        raise EOFError
+    while block := stream.read(_BLOCK_BYTES):
+        checkpoint()
+        if block.strip(b"\0"):
+            raise tarfile.ReadError
+
+
+def _zip_members(path: Path) -> _Members:
     with zipfile.ZipFile(path) as archive:
+        limits = _Limits()  # before any content is read
         for info in archive.infolist():
+            limits.count(info.filename, info.file_size)
+        for info in archive.infolist():
+            name = _zip_name(info)
             mode = info.external_attr >> 16 if info.create_system == _ZIP_UNIX else 0
             if not stat.S_IFMT(mode):  # a library's default, not the mode of a real file
                 mode = 0o755 if mode & stat.S_IXUSR else 0
-            if info.filename.endswith(("/", "\\")):
-                yield info.filename, Member("directory", mode), None
+            if name.endswith("/") or (name.endswith("\\") and not stat.S_ISREG(mode)):
+                yield name, Member("directory", mode), None
             elif stat.S_ISLNK(mode):
                 with archive.open(info) as stream:
                     link = stream.read(_MAX_PATH_CHARS).decode()
-                yield info.filename, Member("link", link=link), None
+                yield name, Member("link", link=link), None
             else:
                 with archive.open(info) as stream:
-                    yield info.filename, Member("file", mode, info.file_size), stream
+                    yield name, Member("file", mode, info.file_size), stream
+
+
+def _zip_name(info: zipfile.ZipInfo) -> str:
+    """Decode a name. Finder and Info-ZIP write UTF-8 without saying so."""
+    name = info.orig_filename
+    if not info.flag_bits & _ZIP_UTF8_FLAG:
+        raw = name.encode("cp437")
+        with suppress(UnicodeDecodeError):
+            name = (_unicode_path(info.extra, raw) or raw).decode()
+    # PowerShell 5.1 writes zip files with backslashes.
+    return name if info.create_system == _ZIP_UNIX else name.replace("\\", "/")
+
+
+def _unicode_path(extra: bytes, raw_name: bytes) -> bytes:
+    """Return the name in Info-ZIP's extra field, unless the entry has been renamed since."""
+    start, prefix = 0, struct.pack("<BL", 1, zlib.crc32(raw_name))
+    while start + 4 <= len(extra):
+        tag, size = struct.unpack_from("<HH", extra, start)
+        data = extra[start + 4 : start + 4 + size]
+        if tag == _ZIP_UNICODE_PATH and data.startswith(prefix):
+            return data.removeprefix(prefix)
+        start += 4 + size
+    return b""

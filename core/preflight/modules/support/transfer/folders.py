@@ -8,6 +8,7 @@ from typing import NamedTuple, Protocol, TypeVar
 import msgspec
 
 from preflight.interfaces.transfers import Part
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.tree import Tree
 
 T = TypeVar("T")
@@ -17,10 +18,16 @@ _BATCH_CHARS = 200_000
 
 
 class Access(NamedTuple):
-    """A POSIX mode and ``chown`` argument; ``None`` and an empty string change nothing."""
+    """A POSIX mode and ``chown`` argument; ``None`` and an empty string change nothing.
+
+    A replacement tries to keep its ``old_owner``, and only then its ``special_bits``.
+    """
 
     mode: int | None = None
     owner: str = ""
+    old_owner: str = ""
+    special_bits: int = 0
+    keeps_acl: bool = False
 
 
 class Commit(msgspec.Struct, kw_only=True):
@@ -41,8 +48,15 @@ class Commit(msgspec.Struct, kw_only=True):
 class Folders(Protocol):
     """The folder operations of one target, run with a task's privileges."""
 
-    async def scan(self, path: str, skip: Sequence[str] = ()) -> Tree:
-        """List a folder without entering links, or folders named in ``skip``. Writes nothing."""
+    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
+        """List a folder without entering links. Writes nothing.
+
+        What is below excluded folders may be left out, and excluded entries may lack all details.
+        """
+        ...
+
+    async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
+        """Return the names that other users cannot read, or could not if they were created."""
         ...
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:

@@ -13,6 +13,7 @@ _CONTROL = re.compile(r"[\x00-\x1f\ud800-\udfff]")
 _ILLEGAL_ON_WINDOWS = re.compile(r'[<>:"\\|?*]|[. ]$')
 _DEVICE = re.compile(r"(?i)(CON|PRN|AUX|NUL|(COM|LPT)[1-9¹²³]) *(\.|$)")
 _MAX_NAME = 255
+_MAX_POSIX_PATH = 4095
 _MAX_WINDOWS_PATH = 259
 
 
@@ -55,4 +56,6 @@ def _problem(name: str, base: str, dest: Tree) -> str:
         return "has the name of a Windows device"
     if dest.naming == "windows" and len(f"{dest.root}/{name}") > _MAX_WINDOWS_PATH:
         return f"would have a path longer than {_MAX_WINDOWS_PATH} characters"
+    if len(f"{dest.root}/{name}".encode(errors="replace")) > _MAX_POSIX_PATH:
+        return f"would have a path longer than {_MAX_POSIX_PATH} bytes"
     return ""

@@ -6,6 +6,7 @@ import hashlib
 import ntpath
 import posixpath
 import stat
+from collections.abc import Collection
 
 from preflight.errors import ModuleError
 from preflight.events import Change
@@ -13,9 +14,18 @@ from preflight.events.types import format_bytes
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.redaction import is_private_mode
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
-from preflight.modules.support.transfer.staging import staged_name
-from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Excludes, Tree, parent_of
+from preflight.modules.support.transfer.staging import disk_bytes, staged_name
+from preflight.modules.support.transfer.tree import (
+    STAGING_NAME,
+    TEMPORARY_NAME,
+    Entry,
+    Tree,
+    parent_of,
+    without_excluded,
+)
 
 _MAX_CHANGES = 200
 
@@ -23,28 +33,32 @@ _MAX_CHANGES = 200
 class SyncPlan:
     """The ``files`` to stage and the ``steps`` that then make ``dest`` match the source.
 
-    ``path`` is the destination as the task names it. ``permissions`` has numeric IDs. Only root can
-    ``keep_owners`` of the files that it replaces.
+    ``path`` is the destination as the task names it. ``permissions`` has numeric IDs.
     """
 
-    def __init__(
-        self, path: str, dest: Tree, permissions: Permissions, *, keep_owners: bool
-    ) -> None:
+    def __init__(self, path: str, dest: Tree, permissions: Permissions) -> None:
         self.files: dict[Part, str] = {}
         self.steps = Commit()
         self._path = path
         self._dest = dest
         self._permissions = permissions
-        self._keep_owners = keep_owners
         self._changes: list[Change] = []
+        self._digests: dict[str, str] = {}  # the names of the changes that show one, by path
+        self._private: set[str] = set()
         self._desired: set[str] = set()
         self._conflicts: set[str] = set()
+        self._leftovers: set[str] = set()
         if not dest.exists and (owner := _owner(permissions.owner, permissions.group)):
             self.steps.access[""] = Access(owner=owner)
 
-    def add(self, name: str, entry: Entry, source: str) -> None:
-        """Plan for ``name`` to become like ``entry``, the file or folder at the path ``source``."""
+    def add(self, name: str, entry: Entry, source: str, new_mode: int | None = None) -> None:
+        """Plan for ``name`` to become like ``entry``, the file or folder at the path ``source``.
+
+        Add parents first. ``new_mode`` replaces the default mode of something that is created.
+        """
         self._desired.add(name)
+        if parent_of(name) in self._private:
+            self._private.add(name)
         old = self._dest.entries.get(name)
         if old is not None and (old.kind, old.sha256) == (entry.kind, entry.sha256):
             self._correct_access(name, old)
@@ -60,21 +74,30 @@ class SyncPlan:
             self.files[part] = entry.sha256
             self.steps.moves[name] = part.name
         if self._dest.naming != "fat":  # which has no permissions
-            self.steps.access[name] = self._new_access(entry, old)
+            access = self.steps.access[name] = self._new_access(entry, old, new_mode)
+            if is_private_mode(access.mode):
+                self._private.add(name)
 
     def finish(self, excludes: Excludes, *, delete: bool) -> None:
         """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
         entries = self._dest.entries
         candidates = self._conflicts | (entries.keys() - self._desired)
-        removable = (
-            candidates & excludes.filter(entries).keys() if delete and candidates else set[str]()
-        )
+        self._dest.expect_readable(self._desired)
+        removable = set[str]()
+        if delete and candidates:
+            removable = candidates & without_excluded(entries, excludes).keys()
+            self._dest.expect_readable(removable)
+        leftovers = {name for name in candidates if posixpath.basename(name) == TEMPORARY_NAME}
+        self.steps.obstacles += sorted(leftovers)
+        self._leftovers = leftovers
+        candidates -= leftovers
+        in_the_way = self._conflicts.copy()
+        for name in sorted(candidates) if in_the_way else ():
+            if parent_of(name) in in_the_way:
+                in_the_way.add(name)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:
-                ancestor = name
-                while ancestor and ancestor not in self._conflicts:
-                    ancestor = parent_of(ancestor)
-                (self.steps.obstacles if ancestor else self.steps.removals).append(name)
+                (self.steps.obstacles if name in in_the_way else self.steps.removals).append(name)
                 if name not in self._conflicts:
                     self._record_change(name, entries[name], None)
             elif name in self._conflicts:
@@ -89,7 +112,7 @@ class SyncPlan:
         # These two are listed only on their own, so a review stays valid after an interruption.
         if not self._changes and not self._dest.exists:
             self._changes.append(Change(path=self._path, after="a directory"))
-        if not self._changes and STAGING_NAME in entries:
+        if not self._changes and (STAGING_NAME in entries or leftovers):
             self._changes.append(
                 Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
             )
@@ -98,12 +121,29 @@ class SyncPlan:
     def needed_bytes(self) -> int:
         """The free space that the transfer still needs."""
         entries = self._dest.entries.items()
-        staged = sum(entry.size for name, entry in entries if parent_of(name) == STAGING_NAME)
-        return sum(part.size for part in self.files) - staged
+        staged = [entry for name, entry in entries if parent_of(name) == STAGING_NAME]
+        if any(entry.kind == "directory" for entry in staged):
+            return 0  # unknown until that leftover is removed, after which the transfer checks
+        needed = disk_bytes(part.size for part in self.files)
+        return needed - disk_bytes(entry.size for entry in staged)
 
-    def changes(self) -> list[Change]:
+    @property
+    def names_with_digests(self) -> list[str]:
+        """The files of which the diff shows a digest."""
+        return list(self._digests.values())
+
+    def mark_private(self, names: Collection[str]) -> None:
+        """Keep the digests of these files out of the redacted diff."""
+        self._private.update(names)
+
+    def changes(self, *, redacted: bool = False) -> list[Change]:
         """Return the diff, removals first. A long one ends with a digest of the omitted changes."""
         changes = sorted(self._changes, key=lambda change: (change.after is not None, change.path))
+        if redacted:
+            changes = [
+                _hide(change) if self._digests.get(change.path) in self._private else change
+                for change in changes
+            ]
         if rest := changes[_MAX_CHANGES:]:
             values = [(change.path, change.before, change.after) for change in rest]
             digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]
@@ -118,7 +158,7 @@ class SyncPlan:
         counts = {
             f"file{'s' * (len(self.files) != 1)} ({size}) copied": len(self.files),
             f"folder{'s' * (len(steps.directories) != 1)} created": len(steps.directories),
-            "deleted": len(steps.obstacles) + len(steps.removals),
+            "deleted": len({*steps.obstacles, *steps.removals} - self._leftovers),
             "with new permissions": len(
                 steps.access.keys() - {"", *steps.moves, *steps.directories}
             ),
@@ -126,13 +166,19 @@ class SyncPlan:
         phrases = [f"{count} {text}" for text, count in counts.items() if count]
         return ", ".join(phrases) or "no files copied"
 
-    def _new_access(self, entry: Entry, old: Entry | None) -> Access:
-        mode, uid, gid = self._permissions.mode, self._permissions.owner, self._permissions.group
-        if old is not None and self._keep_owners:
-            uid, gid = uid or old.uid, gid or old.gid
-        if mode is None:
-            mode = old.mode & 0o777 if old else 0o755 if entry.mode & stat.S_IXUSR else 0o644
-        return Access(mode if entry.kind == "file" else None, _owner(uid, gid))
+    def _new_access(self, entry: Entry, old: Entry | None, new_mode: int | None) -> Access:
+        mode = self._permissions.mode
+        owner = _owner(self._permissions.owner, self._permissions.group)
+        if entry.kind != "file":
+            return Access(new_mode, owner)
+        if old is None:
+            default = new_mode or (0o755 if entry.mode & stat.S_IXUSR else 0o644)
+            return Access(default if mode is None else mode, owner)
+        old_owner = _owner(old.uid, old.gid)
+        if mode is not None:
+            return Access(mode, owner, old_owner)
+        special_bits = 0 if owner else old.mode & 0o7000
+        return Access(old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True)
 
     def _correct_access(self, name: str, old: Entry) -> None:
         permissions = self._permissions
@@ -148,9 +194,10 @@ class SyncPlan:
             self.steps.access[name] = Access(mode, _owner(permissions.owner, permissions.group))
 
     def _record_change(self, name: str, old: Entry | None, new: Entry | None) -> None:
-        self._changes.append(
-            Change(path=self._display(name), before=_describe(old), after=_describe(new))
-        )
+        path = self._display(name)
+        self._changes.append(Change(path=path, before=_describe(old), after=_describe(new)))
+        if (old and old.sha256) or (new and new.sha256):
+            self._digests[path] = name
 
     def _display(self, name: str) -> str:
         name = name.encode("utf-8", "backslashreplace").decode()
@@ -161,6 +208,14 @@ class SyncPlan:
 
 def _owner(uid: str | None, gid: str | None) -> str:
     return (uid or "") + (f":{gid}" if gid else "")
+
+
+def _hide(change: Change) -> Change:
+    before, after = (
+        change.before and "(old content hidden)",
+        change.after and "(new content hidden)",
+    )
+    return Change(path=change.path, before=before, after=after)
 
 
 def _describe(entry: Entry | None) -> str | None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import posixpath
 import stat
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from shlex import join, quote
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from shlex import quote
 
 from preflight.errors import ModuleError
 from preflight.interfaces.digest_cache import TIMESTAMP_RESOLUTION_S
@@ -17,8 +17,16 @@ from preflight.modules.support.inspection import GUARDED_PARENTS
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import NEED, expect, fields
+from preflight.modules.support.transfer.excludes import Excludes, Glob
 from preflight.modules.support.transfer.folders import Access, Commit, batches
-from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree, parent_of
+from preflight.modules.support.transfer.tree import (
+    STAGING_NAME,
+    TEMPORARY_NAME,
+    Entry,
+    Kind,
+    Tree,
+    parent_of,
+)
 
 _MAX_LISTING_BYTES = 64 * 1024 * 1024
 _MAX_ARGUMENTS = 500
@@ -55,8 +63,15 @@ case $(stat -c %.9Z . 2>/dev/null) in
 esac
 { [ $option = -c ] && stat -f -c 'disk=%b %a %S %T' . ||
   df -Pk . | { read -r _; read -r _ all _ free _ && echo "disk=$all $free 1024 -"; }; } 2>/dev/null
-[ "$dir" != "$p" ] || find . -exec stat $option "$format" {} + "$@"
+[ "$dir" != "$p" ] || LC_ALL=C find . "$@" -exec stat $option "$format" {} +
 """
+
+# Arguments of find that list an entry without stat, which fails if the entry has just disappeared.
+_NAME_ONLY = r"""-exec sh -c 'printf "//0 0 0 0 0 0 0 0 %s\n" "$@"' sh {} +"""
+_UNREADABLE = (
+    r"""-type d ! -exec sh -c '[ -r "$1" ] && [ -x "$1" ]' sh {} \; -prune """
+    r"""-exec sh -c 'printf "//unreadable %s\n" "$1"' sh {} \;"""
+)
 
 # Another account's staging folder is not trusted, unless the file system has no owners.
 _OPEN_STAGING = r"""
@@ -82,13 +97,33 @@ fi
 xargs -0 $sum || exit
 """
 
-_STEPS = r"""
-remove() { if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }
-move() { [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }
+_STEPS = rf"""
+temporary=./{TEMPORARY_NAME}
+remove() {{ if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }}
+move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }}
 # Between file systems, mv copies, so it must not write to the final name.
-move_across() {
-  move "$1" .preflight-moved && { flush .preflight-moved; move .preflight-moved "$2"; }
-}
+move_across() {{
+  move "$1" $temporary && (flush $temporary; move $temporary "$2") || {{ rm -f $temporary; false; }}
+}}
+# Only GNU cp can copy the ACL and the SELinux label.
+copy_acl() {{
+  cp --attributes-only --preserve=all --no-preserve=ownership,timestamps,xattr -- "$1" "$2" \
+    2>/dev/null || :
+}}
+# Create a file here, to see which group it gets, and whether ls marks it as having an ACL.
+probe() {{
+  [ ! -e $temporary ] && [ ! -L $temporary ] || rm -f $temporary || exit
+  listing=$(umask 077; set -C; true >$temporary && exec ls -ln $temporary) || exit
+  set -- $listing
+  mark=${{1#??????????}} gid=$4
+}}
+# Give staged files what they would have inherited in this folder.
+inherit() {{
+  probe
+  [ "$gid" = "$staged_gid" ] || chgrp "$gid" "$@" 2>/dev/null
+  [ -z "$mark$staged_mark" ] || for part; do copy_acl $temporary "$part"; done
+  rm -f $temporary
+}}
 """
 
 
@@ -98,12 +133,28 @@ class PosixFolders:
     def __init__(self, ctx: TaskContext) -> None:
         self._ctx = ctx
 
-    async def scan(self, path: str, skip: Sequence[str] = ()) -> Tree:
+    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
         """List a folder."""
-        tests = " -o ".join(f"-name {quote(name)}" for name in skip)
-        prune = rf"! -name . \( {tests} \) -prune" if skip else ""
-        script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {prune}{_SCAN}"
-        return self._parse(await self._run(script, f"cannot list {path}"))
+
+        async def run(tests: str) -> Tree:
+            script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
+            return self._parse(await self._run(script, f"cannot list {path}"))
+
+        if excludes is None:
+            return await run("")
+        try:
+            return await run(_prune(excludes.portable()))
+        except ModuleError:  # testing each folder is slow, so only a second attempt does it
+            return await run(_prune(excludes.portable(), _UNREADABLE))
+
+    async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
+        """Judge by the modes in the listing."""
+        closed = {""} if not dest.mode & stat.S_IXOTH else set[str]()
+        for name, entry in sorted(dest.entries.items()):
+            needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
+            if parent_of(name) in closed or not entry.mode & needed:
+                closed.add(name)
+        return {name for name in names if dest.nearest(name) in closed}
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:
         """Hash files."""
@@ -120,18 +171,21 @@ class PosixFolders:
 
     async def open_staging(self, path: str) -> Tree:
         """Create and list a private staging folder."""
-        script = f"p={quote_path(path)}; set --{_OPEN_STAGING}{_SCAN}"
+        prune = r"\( ! -name . -prune -o -name . \)"
+        script = f"p={quote_path(path)}; set -- {prune}{_OPEN_STAGING}{_SCAN}"
         return self._parse(await self._run(script, f"cannot write to {posixpath.dirname(path)}"))
 
     async def discard(self, staging: str, names: Sequence[str]) -> None:
         """Remove staged files."""
-        await self._run(
-            f"enter {quote(staging)}; xargs -0 rm -rf", f"cannot clean {staging}", names
-        )
+        # An interrupted unpacker may have left read-only folders.
+        remove = """rm -rf "$@" 2>/dev/null || {
+          for name; do [ -L "$name" ] || chmod -R u+rwX "$name" 2>/dev/null; done; rm -rf "$@"; }"""
+        script = f"enter {quote(staging)}; xargs -0 sh -c {quote(remove)} sh"
+        await self._run(script, f"cannot clean {staging}", names)
 
     async def copy(self, staging: str, parts: Sequence[Part]) -> None:
-        """Copy files on the target."""
-        lines = [f"cat {quote(part.source)} >{part.name} || exit" for part in parts]
+        """Copy without truncating, so a script that outlives its connection damages nothing."""
+        lines = [f"cat {quote(part.source)} 1<>{part.name} || exit" for part in parts]
         await self._run("\n".join([f"enter {quote(staging)}", *lines]), "cannot copy the files")
 
     async def commit(self, dest: Tree, steps: Commit) -> None:
@@ -197,6 +251,9 @@ class PosixFolders:
             tree.naming = "caseless"
         now = int(values.get("now", "0"))
         for record in records:
+            if record.startswith("unreadable "):
+                tree.unreadable.add(record.removeprefix("unreadable ./"))
+                continue
             bits, size, uid, gid, device, inode, mtime, ctime, name = record.split(" ", 8)
             mode, identity = int(bits, 16), f"{inode} {size} {mtime}"
             seconds, _, fraction = ctime.partition(".")
@@ -212,8 +269,32 @@ class PosixFolders:
                 signature=f"{identity} {ctime}" if settled else "",
             )
         if records:
-            tree.device = tree.entries.pop("").device
+            top = tree.entries.pop("")
+            tree.device, tree.mode = top.device, top.mode
         return tree
+
+
+def _prune(globs: Sequence[Glob], other_folders: str = "") -> str:
+    """Return the arguments of find that keep it out of excluded folders."""
+
+    def any_of(*, folders_only: bool) -> str:
+        tests = [
+            f"-ipath {quote('./' + glob.text)}" if glob.anchored else f"-iname {quote(glob.text)}"
+            for glob in globs
+            if glob.folders_only == folders_only
+        ]
+        return rf"\( {' -o '.join(tests) or '-name .'} \)"
+
+    # The staged files are listed, since they need no more space.
+    staging = f"./{STAGING_NAME}"
+    entered = f"-name . -o -path {staging}"
+    folders = rf"-type d {any_of(folders_only=True)} -prune"
+    if other_folders:
+        folders += f" -o {other_folders}"
+    return (
+        rf"! -name . ! -path '{staging}*' {any_of(folders_only=False)} -prune {_NAME_ONLY} -o "
+        rf"\( {entered} -o -path '{staging}*' -prune -o {folders} -o ! -name . \)"
+    )
 
 
 def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
@@ -232,18 +313,24 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         yield f"{command} {quote_path(posixpath.basename(name))}"
 
     yield f'staging={quote(staging)}; enter "$staging"'
-    staged: defaultdict[Access, list[str]] = defaultdict(list)
-    for name, part in steps.moves.items():
+    folders: defaultdict[str, list[str]] = defaultdict(list)
+    for name in steps.moves:
         if name in steps.access:
-            staged[steps.access[name]].append(part)
-    for access, parts in staged.items():
-        for start in range(0, len(parts), _MAX_ARGUMENTS):
-            yield from _access_commands(access, join(parts[start : start + _MAX_ARGUMENTS]))
+            folders[parent_of(name)].append(name)
+    if folders:
+        yield "probe; staged_mark=$mark staged_gid=$gid; rm -f $temporary"
+        name = next(iter(folders.values()))[0]
+        if owner := steps.access[name].owner:  # if this is not allowed, fail before any change
+            yield f"chown -h {owner} {steps.moves[name]}"
     for name in steps.obstacles:
         yield from in_folder("remove", name)
     for name in steps.directories:
         mode = steps.access.get(name, Access()).mode
         yield from in_folder("mkdir -p" if mode is None else f"mkdir -p -m {mode:04o}", name)
+    for names in folders.values():
+        yield from enter(names[0])
+        for start in range(0, len(names), _MAX_ARGUMENTS):
+            yield from _staged_access_commands(names[start : start + _MAX_ARGUMENTS], steps)
     for name, part in steps.moves.items():
         move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
         yield from in_folder(f'{move} "$staging"/{part}', name)
@@ -251,21 +338,39 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         if name not in steps.moves:
             path = quote_path(posixpath.basename(name))
             yield from enter(name)
-            yield from _access_commands(access, path, chmod_guard=f"[ -L {path} ] || ")
+            if access.owner:
+                yield f"chown -h {access.owner} {path}"
+            if access.mode is not None:
+                yield f"[ -L {path} ] || chmod {access.mode:04o} {path}"
     for name in steps.removals:
         yield from in_folder("remove", name)
     if not steps.keep_staging:
         yield from in_folder("rm -rf", STAGING_NAME)
 
 
-def _access_commands(access: Access, paths: str, chmod_guard: str = "") -> Iterator[str]:
-    if access.owner:
-        yield f"chown -h {access.owner} {paths}"
-    if access.mode is not None:
-        yield f"{chmod_guard}chmod {access.mode:04o} {paths}"
+def _staged_access_commands(names: Sequence[str], steps: Commit) -> Iterator[str]:
+    """Give the staged files of the current folder the permissions that ``file`` would."""
+    files = {f'"$staging"/{steps.moves[name]}': steps.access[name] for name in names}
+
+    def for_all(command: Callable[[Access], str]) -> Iterable[str]:
+        groups: defaultdict[str, list[str]] = defaultdict(list)
+        for part, access in files.items():
+            groups[command(access)].append(part)
+        return (text.format(" ".join(parts)) for text, parts in groups.items() if text)
+
+    yield f"inherit {' '.join(files)}"
+    for name, (part, access) in zip(names, files.items(), strict=True):
+        if access.keeps_acl:
+            yield f"copy_acl {quote_path(posixpath.basename(name))} {part}"
+    yield from for_all(lambda new: new.old_owner and f"chown {new.old_owner} {{}} 2>/dev/null || :")
+    yield from for_all(lambda new: new.owner and f"chown -h {new.owner} {{}}")
+    yield from for_all(lambda new: "" if new.mode is None else f"chmod {new.mode:04o} {{}}")
+    for part, access in files.items():
+        if access.special_bits:
+            mode = access.special_bits | (access.mode or 0)
+            yield f"! chown {access.old_owner} {part} 2>/dev/null || chmod {mode:04o} {part}"
 
 
 def _device(folder: str, dest: Tree) -> str:
-    while folder and folder not in dest.entries:
-        folder = parent_of(folder)
+    folder = dest.nearest(folder)
     return dest.entries[folder].device if folder else dest.device

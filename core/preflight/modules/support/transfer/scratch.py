@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import os
+import secrets
 import shutil
 import tempfile
 import threading
@@ -10,14 +12,48 @@ import time
 from collections.abc import AsyncGenerator, Callable, Hashable
 from concurrent.futures import Future
 from contextlib import asynccontextmanager, suppress
+from functools import cache
 from pathlib import Path
 from typing import TypeVar
 
+from preflight.events.types import format_bytes
+from preflight.system.locks import try_lock_byte, unlock_byte
 from preflight.system.paths import user_folder
 
 T = TypeVar("T")
 
-_ABANDONED_S = 7 * 24 * 3600
+_UNOWNED_S = 7 * 24 * 3600  # the folders of earlier releases do not name their process
+
+
+class _Owner:
+    """This process's claim on the folders in ``parent`` whose names start with its ``number``.
+
+    The claim is a lock on that byte of a shared file, so it ends however the process does.
+    """
+
+    def __init__(self, parent: Path) -> None:
+        self._parent = parent
+        self._fd = os.open(parent.with_suffix(".lock"), os.O_RDWR | os.O_CREAT, 0o600)
+        self._sweeping = threading.Lock()
+        self.number = secrets.randbits(30)
+        while not try_lock_byte(self._fd, self.number):
+            self.number = secrets.randbits(30)
+
+    def remove_abandoned(self) -> None:
+        """Remove the folders of processes that have ended. Blocks."""
+        with self._sweeping:
+            for folder in self._parent.iterdir():
+                number, dash, _ = folder.name.partition("-")
+                with suppress(OSError, ValueError):
+                    if not dash:
+                        if time.time() - folder.stat().st_mtime > _UNOWNED_S:
+                            shutil.rmtree(folder)
+                    elif int(number) != self.number and try_lock_byte(self._fd, int(number)):
+                        shutil.rmtree(folder, ignore_errors=True)
+                        unlock_byte(self._fd, int(number))
+
+
+_owner_in = cache(_Owner)
 
 
 class Scratch:
@@ -26,13 +62,17 @@ class Scratch:
     def __init__(self) -> None:
         parent = user_folder("XDG_CACHE_HOME", ".cache") / "scratch"  # /tmp may be in memory
         parent.mkdir(parents=True, exist_ok=True)
-        for folder in parent.iterdir():
-            with suppress(OSError):
-                if time.time() - folder.stat().st_mtime > _ABANDONED_S:
-                    shutil.rmtree(folder)
-        self.path = Path(tempfile.mkdtemp(dir=parent))
+        self.owner = _owner_in(parent)
+        self.path = Path(tempfile.mkdtemp(prefix=f"{self.owner.number}-", dir=parent))
         self.lock = asyncio.Lock()
         self.users = 0
+
+    def expect_space(self, needed_bytes: int) -> None:
+        """Raise ``OSError`` unless the controller's disk has room for this many more bytes."""
+        if needed_bytes > (free_bytes := shutil.disk_usage(self.path).free):
+            sizes = f"{format_bytes(needed_bytes)} needed, {format_bytes(free_bytes)} free"
+            hint = "free up space, or set XDG_CACHE_HOME"
+            raise OSError(f"no space left in {self.path.parent} on the controller: {sizes}; {hint}")
 
 
 _in_use: dict[Hashable, Scratch] = {}
@@ -45,6 +85,7 @@ async def shared_scratch(*key: Hashable) -> AsyncGenerator[Scratch]:
     scratch = _in_use[key] = _in_use.get(key) or Scratch()
     scratch.users += 1
     try:
+        await asyncio.to_thread(scratch.owner.remove_abandoned)
         yield scratch
     finally:
         scratch.users -= 1

@@ -11,7 +11,8 @@ import hashlib
 import ntpath
 import posixpath
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from typing import cast
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetUnreachable
@@ -28,6 +29,8 @@ RECONNECT_S = 120.0
 
 _MAX_PAUSE_S = 15.0
 _COPY_BYTES = 64 * 1024 * 1024  # copied on the target between two updates of the progress
+_DISK_BLOCK_BYTES = 4096
+_FULL_BYTES = 1024 * 1024  # a disk with less free space counts as full
 _CONNECTION_LOST = (Reason.TARGET_UNREACHABLE, Reason.UNKNOWN_OUTCOME)
 
 
@@ -50,6 +53,11 @@ def staging_beside(path: str, ctx: TaskContext) -> str:
     """Return the path of the staging folder for a single file."""
     folder, name = split_path(path, ctx)
     return posixpath.join(folder, f"{STAGING_NAME}-{staged_name(name, '')[:8]}")
+
+
+def disk_bytes(sizes: Iterable[int]) -> int:
+    """Return the space that files of these sizes take, in whole blocks."""
+    return sum(size + -size % _DISK_BLOCK_BYTES for size in sizes)
 
 
 def expect_space(path: str, needed_bytes: int, free_bytes: int | None) -> None:
@@ -111,8 +119,18 @@ class Staging:
                         return staged
                 except PreflightError as exc:
                     if exc.reason not in _CONNECTION_LOST:
+                        await self._relieve_full_disk()
                         raise
                     await self._back_off(exc)
+
+    async def _relieve_full_disk(self) -> None:
+        """Give up the staged data rather than leave the target with a full disk."""
+        with suppress(PreflightError):
+            staged = await self._folders.scan(self._folder)
+            if staged.entries and staged.free_bytes is not None and staged.free_bytes < _FULL_BYTES:
+                await self._folders.discard(staged.root, list(staged.entries))
+                parent, name = split_path(staged.root, self._ctx)
+                await self._folders.discard(parent, [name])
 
     async def _back_off(self, error: PreflightError) -> None:
         """Wait before the next attempt, or raise if it is time to give up."""
@@ -128,14 +146,15 @@ class Staging:
     async def _attempt(self, meter: Meter) -> Tree | None:
         """Send the missing data. Return ``None`` if damaged partial files must be sent again."""
         folders = self._folders
-        before = await self._open()
+        before = await self.open()
         missing = [rest for part in self._files if (rest := self._unsent_part(part, before))]
         needed_bytes = sum(part.size - part.offset for part in missing)
         meter.done_bytes = meter.total_bytes - needed_bytes
         if meter.done_bytes > self._peak_done_bytes:
             self._peak_done_bytes, self._failing_since = meter.done_bytes, None
         try:
-            expect_space(self._dest, needed_bytes, before.free_bytes)
+            sizes = (part.size - part.offset for part in missing)
+            expect_space(self._dest, disk_bytes(sizes), before.free_bytes)
         except ModuleError:
             if not before.entries:
                 parent, name = split_path(before.root, self._ctx)
@@ -168,7 +187,7 @@ class Staging:
         self._peak_done_bytes = 0
         return None
 
-    async def _open(self) -> Tree:
+    async def open(self) -> Tree:
         """List the folder, after removing the files of other versions of the source."""
         staged = await self._folders.open_staging(self._folder)
         sizes = {part.name: part.size for part in self._files}

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 import itertools
 import os
-import re
 import stat
 import threading
-from collections.abc import Iterator, Sequence
-from fnmatch import translate
+from collections.abc import Container, Iterator, Sequence
 from pathlib import Path
 from typing import Literal
 
 import msgspec
 
 from preflight.errors import ModuleError
-from preflight.interfaces.sources import DIGESTS, IGNORED_FOLDERS, hash_in_thread
+from preflight.interfaces.sources import DIGESTS, hash_in_thread
+from preflight.modules.support.transfer.excludes import Excludes
 
 STAGING_NAME = ".preflight-partial"
 """The hidden folder in which files are assembled."""
 
-_NEVER_SYNCED = (
-    *sorted(IGNORED_FOLDERS),
-    *(".preflight-*", "lost+found", "System Volume Information", "$RECYCLE.BIN"),
-)
+TEMPORARY_NAME = ".preflight-moved"
+"""A file that exists for a moment beside the files that are moved into place."""
+
+MAX_DEPTH = 200
+"""The most parts that a name in a source or an archive may have."""
 
 Kind = Literal["file", "directory", "link", "special file"]
 
@@ -57,42 +57,31 @@ class Tree(msgspec.Struct, kw_only=True):
     naming: Literal["posix", "caseless", "fat", "windows"] = "posix"
     protected: bool = False  # a system or home folder, in which nothing is ever deleted
     writable: bool = True
+    mode: int = 0o755
+    unreadable: set[str] = set()  # folders whose entries are missing from the listing
+
+    def nearest(self, name: str) -> str:
+        """Return the name itself if it exists, or else its closest parent that does."""
+        while name and name not in self.entries:
+            name = parent_of(name)
+        return name
+
+    def expect_readable(self, names: Container[str]) -> None:
+        """Raise if one of the named folders could not be listed."""
+        for name in sorted(self.unreadable):
+            if name in names:
+                problem = f"cannot list {self.root}/{name}: Permission denied"
+                raise ModuleError(f"{problem}: set become, or exclude it")
 
 
-class Excludes:
-    """Wildcard patterns, which ignore case so that they mean the same on every platform.
-
-    A pattern with a slash starts at the root. A final slash matches only folders.
-    """
-
-    def __init__(self, patterns: Sequence[str]) -> None:
-        patterns = [pattern.replace("\\", "/") for pattern in (*_NEVER_SYNCED, *patterns)]
-        self.plain_names = [text for text in patterns if not re.search(r"[][*?/]", text)]
-
-        def combine(*, folder: bool, anchored: bool) -> re.Pattern[str]:
-            choices = [
-                translate(text.removeprefix("./").strip("/"))
-                for text in (*patterns, *(text[3:] for text in patterns if text.startswith("**/")))
-                if ("/" in text.rstrip("/")) == anchored and (folder or not text.endswith("/"))
-            ]
-            return re.compile("|".join(choices) or "(?!)", re.IGNORECASE)
-
-        self._names = [combine(folder=folder, anchored=False) for folder in (False, True)]
-        self._paths = [combine(folder=folder, anchored=True) for folder in (False, True)]
-
-    def match(self, name: str, *, is_folder: bool) -> bool:
-        """Return whether a pattern matches the entry itself, regardless of its parents."""
-        base = name.rpartition("/")[2]
-        return bool(self._names[is_folder].match(base) or self._paths[is_folder].match(name))
-
-    def filter(self, entries: dict[str, Entry]) -> dict[str, Entry]:
-        """Return the entries that are neither excluded nor in an excluded folder, parents first."""
-        kept: dict[str, Entry] = {}
-        for name in sorted(entries):
-            parent, is_folder = parent_of(name), entries[name].kind != "file"
-            if (not parent or parent in kept) and not self.match(name, is_folder=is_folder):
-                kept[name] = entries[name]
-        return kept
+def without_excluded(entries: dict[str, Entry], excludes: Excludes) -> dict[str, Entry]:
+    """Return the entries that are neither excluded nor in an excluded folder, parents first."""
+    kept: dict[str, Entry] = {}
+    for name in sorted(entries):
+        parent, is_folder = parent_of(name), entries[name].kind != "file"
+        if (not parent or parent in kept) and not excludes.match(name, is_folder=is_folder):
+            kept[name] = entries[name]
+    return kept
 
 
 def parent_of(name: str) -> str:
@@ -111,6 +100,9 @@ def walk_source(
         name, is_folder = prefix + entry.name, entry.is_dir()
         if excludes.match(name, is_folder=is_folder):
             continue
+        if name.count("/") >= MAX_DEPTH:
+            top = os.path.join(root, name.partition("/")[0])
+            raise ModuleError(f"{top} is more than {MAX_DEPTH} folders deep: remove or exclude it")
         status = os.stat(entry)  # on Windows, entry.stat() lacks the file's identity
         if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
             raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")

@@ -1,4 +1,4 @@
-# List a folder recursively, without entering links or the folders named in skip.
+# List a folder recursively, without entering links or the folders that match a wildcard to skip.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: system-folders
@@ -14,11 +14,31 @@ if ([IO.File]::Exists($root)) {
     throw "$root is not a directory"
 }
 $entries = New-Object 'Collections.Generic.List[string]'
+$unreadable = New-Object 'Collections.Generic.List[string]'
 # On FAT, a file that was written in the last two seconds can change again and keep its time.
 $stableBefore = [DateTime]::UtcNow.AddSeconds(-2)
 
+function Test-Like([string]$Text, [string[]]$Wildcards) {
+    foreach ($wildcard in $Wildcards) {
+        if ($Text -like $wildcard) {
+            return $true
+        }
+    }
+    $false
+}
+
 function Add-Entries([IO.DirectoryInfo]$Folder, [string]$Prefix) {
-    foreach ($entry in $Folder.GetFileSystemInfos()) {
+    try {
+        $children = $Folder.GetFileSystemInfos()
+    }
+    catch [UnauthorizedAccessException] {
+        if (-not $Prefix) {
+            throw
+        }
+        $unreadable.Add($Prefix.TrimEnd('/'))
+        return
+    }
+    foreach ($entry in $children) {
         $name = $Prefix + $entry.Name
         $isFolder = $entry -is [IO.DirectoryInfo]
         # Deduplicated and cloud files are reparse points too, but not links.
@@ -27,13 +47,18 @@ function Add-Entries([IO.DirectoryInfo]$Folder, [string]$Prefix) {
         }
         elseif ($isFolder) {
             $entries.Add("d 0 0 0 0 $name")
-            if ($Params.skip -notcontains $entry.Name) {
+            $skip = (Test-Like $entry.Name $Params.skip_names) -or (Test-Like $name $Params.skip_paths)
+            # The staged files are listed, since they need no more space.
+            if (-not $skip -or $name -eq '.preflight-partial') {
                 Add-Entries $entry "$name/"
             }
         }
         else {
             # NTFS updates the size and times in a directory lazily.
             $entry.Refresh()
+            if (-not $entry.Exists) {
+                continue
+            }
             $written = $entry.LastWriteTimeUtc
             $stable = [int]($written.Millisecond -ne 0 -or $written -lt $stableBefore)
             $entries.Add("f $($entry.Length) $($written.Ticks) $($entry.CreationTimeUtc.Ticks) $stable $name")
@@ -50,4 +75,4 @@ if (-not $drive.StartsWith('\\')) {
     $free = ([IO.DriveInfo]$drive).AvailableFreeSpace
 }
 $protected = [bool](Test-SystemFolder $root)
-Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); free_bytes = $free; protected = $protected }
+Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); free_bytes = $free; protected = $protected; unreadable = $unreadable.ToArray() }

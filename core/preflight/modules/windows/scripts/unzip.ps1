@@ -7,14 +7,10 @@ $failure = ''
 $zip = $null
 try {
     $zip = [IO.Compression.ZipFile]::OpenRead($Params.path)
-    $entries = @{}
-    foreach ($entry in $zip.Entries) {
-        $name = $entry.FullName.Replace('\', '/') -replace '^\./'
-        $entries[$name] = $entry
-    }
+    $entries = $zip.Entries
     foreach ($file in $Params.files) {
         $path = [IO.Path]::Combine($Params.staging, $file.part)
-        [IO.Compression.ZipFileExtensions]::ExtractToFile($entries[$file.name], $path, $true)
+        [IO.Compression.ZipFileExtensions]::ExtractToFile($entries[[int]$file.position], $path, $true)
         # Reproducible archives give every version the same timestamp, which would hide a change.
         [IO.File]::SetLastWriteTimeUtc($path, [DateTime]::UtcNow)
     }
