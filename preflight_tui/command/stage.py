@@ -13,7 +13,6 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from preflight.bundles.dependencies import SourceParams
 from preflight.bundles.manifest import Machine, this_machine
 from preflight.bundles.signature import sign
 from preflight.bundles.staging import StageConfig, bundle_name, remove_partial_files, stage
@@ -24,10 +23,10 @@ from preflight.bundles.windows_runtime import (
     open_runtime,
 )
 from preflight.bundles.zipapp import ENGINE_NAME, PYTHON_VERSION, Libraries, write_engine
+from preflight.engine.bundle_preparation import source_params
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import gather_facts, inspect_plugins
 from preflight.errors import ConfigError, PreflightError, Problem
-from preflight.modules import BUILTINS, is_builtin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.system.locks import file_lock
 from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
@@ -189,13 +188,7 @@ def _stage_config(prepared: Prepared, args: Namespace) -> StageConfig:
     return StageConfig(
         playbook=prepared.playbook,
         project=prepared.project,
-        sources={
-            name: SourceParams(
-                BUILTINS[name].sources, BUILTINS[name].optional_sources, BUILTINS[name].list_folder
-            )
-            for name in modules
-            if is_builtin(name, prepared.discovery.names)
-        },
+        sources=source_params(modules, prepared.discovery.names),
         plugins={plugin.name: plugin for plugin in plugins},
         versions=versions,
         vault=prepared.vault,

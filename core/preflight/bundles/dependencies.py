@@ -16,6 +16,7 @@ from typing import NamedTuple, cast
 from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
+from preflight.bundles.unpacking import UnpackedBundle
 from preflight.errors import ConfigError, PreflightError, Problem, Reason
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import texts_in
@@ -28,6 +29,9 @@ from preflight.project.templating.template import evaluate_condition, render, re
 from preflight.secrets.usage import literal_secret_names
 
 _PLACEHOLDER = "\0"
+
+
+Selection = tuple[Path, frozenset[str]]
 
 
 class SourceParams(NamedTuple):
@@ -65,12 +69,56 @@ class _TargetData(dict[str, object]):
         return super().__iter__()
 
 
+class BundledFolders(NamedTuple):
+    """The source folders in a bundle that is unpacked in ``root``, with their exclude patterns.
+
+    Other variables can name a folder of which the bundle has only a part. A module would take that
+    part for the whole, and could delete the rest on the target.
+    """
+
+    root: Path
+    selections: frozenset[Selection]
+
+    @classmethod
+    def of(
+        cls, bundle: UnpackedBundle, plan: TargetPlan, sources: Mapping[str, SourceParams]
+    ) -> BundledFolders:
+        """Repeat the selection that ``stage`` made. ``plan`` must have no variable overrides."""
+        tasks = [replace(task, ignore_errors=True) for task in plan.tasks]  # only warn
+        unlisted = {
+            name: params._replace(list_folder=params.list_folder and (lambda *_: []))
+            for name, params in sources.items()
+        }
+        machine, playbook = bundle.manifest.target, bundle.playbook.path
+        found = Dependencies(
+            replace(plan, tasks=tasks), machine, playbook, unlisted, (), bundle.start
+        )
+        return cls(bundle.content, frozenset(found.selections))
+
+    def verify(self, name: str, folder: Path, exclude: Collection[str]) -> None:
+        """Raise unless the bundle has every file of ``folder`` that ``exclude`` leaves."""
+        folder = Path(os.path.abspath(folder))
+        if not folder.is_relative_to(self.root) or any(
+            patterns.issubset(exclude) if folder == staged else not patterns
+            for staged, patterns in self.selections
+            if folder.is_relative_to(staged)
+        ):
+            return
+        message = (
+            f"the bundle may hold only a part of {name}, because it was staged for another source "
+            "or exclude: stage it again with the same variables"
+        )
+        raise PreflightError(Reason.INVALID_PARAMS, message)
+
+
 class Dependencies:
     """The files and secrets of one target's plan.
 
     ``files`` are named by a relative path and keep their position in the bundle. ``external`` maps
     bundled names to the files that are named by an absolute path. ``templates`` holds the text of
-    the files that are rendered. Raises :class:`ConfigError` if a needed file cannot be bundled.
+    the files that are rendered. ``selections`` pairs each source with the patterns that it is
+    bundled without. Plugins run in ``start``. Raises :class:`ConfigError` if a needed file cannot
+    be bundled.
     """
 
     def __init__(
@@ -80,16 +128,19 @@ class Dependencies:
         playbook: Path,
         sources: Mapping[str, SourceParams],
         secret_names: Collection[str],
+        start: Path,
     ) -> None:
         self.files: set[Path] = set()
         self.external: dict[str, Path] = {}
         self.folders: dict[Path, set[str]] = {}  # the names to bundle, if not the whole folder
         self.whole: set[Path] = set()  # needed by a plugin, whatever ``folders`` selects
+        self.selections: set[Selection] = set()
         self.templates: dict[Path, str] = {}
         self.secrets: set[str] = set()
         self.warnings: list[Problem] = []
         self._vars = plan.vars
         self._playbook = playbook
+        self._start = start
         self._secret_names = secret_names
         self._uncertain = False
         partly_known = partial(_TargetData, self._read_unknown)
@@ -194,8 +245,10 @@ class Dependencies:
     ) -> None:
         """Keep a folder's excluded files out of the bundle, unless they depend on the target."""
         exclude, _, uncertain = self._try(lambda: render(task.params.get("exclude"), scope))
+        patterns = [] if uncertain else list(texts_in(exclude))
+        self.selections.add((folder, frozenset(patterns)))
         try:
-            names = list_folder(folder, [] if uncertain else list(texts_in(exclude)))
+            names = list_folder(folder, patterns)
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
             raise ConfigError([task.problem(f"cannot add {folder} to the bundle: {exc}")]) from exc
@@ -214,7 +267,7 @@ class Dependencies:
 
     def _add_optional(self, task: TaskSpec, text: str, scope: Scope, *, is_plugin: bool) -> None:
         """Add the existing relative paths in a param. For a plugin, they must contain a slash."""
-        folders = [Path.cwd()] if is_plugin else task.folders(self._playbook.parent)
+        folders = [self._start] if is_plugin else task.folders(self._playbook.parent)
         offline = replace(self._offline_scopes.of(task), item=scope.item)
         values = [self._try(partial(render, text, names)).value for names in (scope, offline)]
         for name in set(texts_in(values)):
@@ -224,6 +277,7 @@ class Dependencies:
             if ("/" in name and os.path.exists(path)) if is_plugin else os.path.isfile(path):
                 self.files.add(path)
                 self.whole.add(path)
+                self.selections.add((path, frozenset()))
 
     def _add_secrets(self, text: Text, scope: Scope) -> None:
         """Add the secrets that a template reads, or might read with other facts."""

@@ -81,7 +81,9 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     tasks = [task for task in plan.tasks if task.key not in plan.skipped_by_tag]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))
-    dependencies = Dependencies(plan, machine, playbook, config.sources, config.vault.entries)
+    dependencies = Dependencies(
+        plan, machine, playbook, config.sources, config.vault.entries, Path.cwd()
+    )
     start = Path.cwd() if config.plugins.keys() & modules else playbook.parent
     directories = [playbook.parent, start, *(file.parent for file in dependencies.files)]
     layout = Layout(tasks, config.project.folder, directories)

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import os
 import shutil
+from collections.abc import Collection, Iterable
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from preflight.bundles.dependencies import BundledFolders, SourceParams
 from preflight.bundles.unpacking import UnpackedBundle, open_bundle
 from preflight.engine.preparation import Prepared, plan_request
 from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError
+from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.planner import TargetPlan
 from preflight.plan.retry import plan_retry
 from preflight.plugins.discovery import PluginSearch
@@ -41,6 +44,15 @@ def prepare_bundle(
         raise
 
 
+def source_params(modules: Iterable[str], plugins: Collection[str]) -> dict[str, SourceParams]:
+    """Return the params that name a source, for each of ``modules`` that is built in."""
+    builtins = {name: BUILTINS[name] for name in modules if is_builtin(name, plugins)}
+    return {
+        name: SourceParams(builtin.sources, builtin.optional_sources, builtin.list_folder)
+        for name, builtin in builtins.items()
+    }
+
+
 def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive: bool) -> Prepared:
     bundle = replace(bundle, playbook=_stop_at_reboots(bundle.playbook))
     search = PluginSearch(
@@ -53,6 +65,9 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
     plans, problems = plan_request(request, bundle.playbook, bundle.project, hosts, discovery)
     if problems:
         raise ConfigError(problems)
+    as_staged = Request(playbook=request.playbook)
+    (staged,), _ = plan_request(as_staged, bundle.playbook, bundle.project, hosts, discovery)
+    folders = BundledFolders.of(bundle, staged, source_params(staged.modules, discovery.names))
     if request.retry is not None:
         plans = plan_retry(plans, request.retry)
     return Prepared(
@@ -64,6 +79,7 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
         plans=plans,
         vault=_open_vault(request, bundle, plans, ask, interactive),
         unpacked=bundle.content,
+        verify_folder=folders.verify,
         reboot_journal=bundle.project.folder / f"reboots-{bundle.digest[:16]}.json",
     )
 

@@ -195,6 +195,7 @@ class Engine:
             discovery=prepared.discovery,
             vault=prepared.vault,
             reboot_journal=prepared.reboot_journal,
+            verify_folder=prepared.verify_folder,
             review=request.review,
             review_keys=_review_keys(prepared.vault.keys_text, state_key),
             digests=None if request.dry_run else Digests(state_key),

@@ -29,6 +29,7 @@ from preflight.project.root import project_folder
 from preflight.project.settings import Settings
 from preflight.request import Request
 from preflight.run.state.files import StatePaths, state_paths
+from preflight.run.task_inputs import VerifyFolder
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
@@ -57,6 +58,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
     vault: Vault
     unpacked: Path | None = None
     reboot_journal: Path | None = None  # set for a bundle; see modules.manual_reboot
+    verify_folder: VerifyFolder | None = None  # set for a bundle
     single_target: bool = True
 
     @property

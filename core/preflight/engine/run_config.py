@@ -33,7 +33,7 @@ from preflight.project.settings import Settings
 from preflight.project.templating.template import Scope, render
 from preflight.run.context import RunContext, StateStore
 from preflight.run.state.digests import Digests
-from preflight.run.task_inputs import ModuleInputs
+from preflight.run.task_inputs import ModuleInputs, VerifyFolder
 from preflight.secrets.vault import Vault
 from preflight.targets import make_target
 
@@ -52,6 +52,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     discovery: Discovery
     vault: Vault
     reboot_journal: Path | None = None
+    verify_folder: VerifyFolder | None = None
     review: Review | None = None
     review_keys: Sequence[bytes] = ()
     digests: Digests | None = None
@@ -98,6 +99,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             playbook=self.playbook,
             dry_run=self.run.dry_run,
             wait_for_targets_s=self.settings.wait_for_targets,
+            verify_folder=self.verify_folder,
             review=self.review,
             mask=bus.mask,
             review_keys=self.review_keys,

@@ -22,7 +22,7 @@ from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.run.output import EmitLines
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
-from preflight.run.task_inputs import ModuleInputs
+from preflight.run.task_inputs import ModuleInputs, VerifyFolder
 
 
 class Modules(Protocol):
@@ -74,6 +74,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     secret: FindSecret = refuse_secret
     dry_run: bool = False
     wait_for_targets_s: float = 0.0
+    verify_folder: VerifyFolder | None = None
     review: Review | None = None
     mask: Callable[[str], str] = str
     review_keys: Sequence[bytes] = ()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -26,6 +26,9 @@ from preflight.run.state.digests import CONTENT_SUFFIX, Digests
 _SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
 _DESTINATION_PARAM = re.compile(r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|out|output|log)($|_)")
 _MAX_PATH_CHARS = 1024
+
+VerifyFolder = Callable[[str, Path, Collection[str]], None]
+"""Raises if a source folder, given by name and path, is incomplete under the exclude patterns."""
 
 
 class ModuleInputs(NamedTuple):
@@ -107,6 +110,16 @@ class TaskInputs:
             with suppress(PreflightError):  # reported when the item runs
                 if loop_items.may_be_enabled(index):
                     yield index, loop_items.args(index), loop_items.renderer(index)
+
+    def verify_folders(self, verify: VerifyFolder) -> None:
+        """Pass every source folder of every item to ``verify``."""
+        if not any(map(self.is_source, self.spec.params)):
+            return
+        for _, args, _ in self.items(self.spec.params, self.scope):
+            exclude = () if self.module.executable else list(texts_in(args.get("exclude")))
+            for param, name in self.sources(args):
+                if self.is_source(param) and os.path.isdir(path := self.resolve(name)):
+                    verify(name, path, exclude)
 
     async def state_digests(self, digests: Digests | None) -> dict[str, str]:
         """Return a digest of the content behind each source param, across all loop items."""

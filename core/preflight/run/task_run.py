@@ -213,6 +213,8 @@ class TaskRun:
         if not self._spec.reads:  # an unknown result in the name must not fail the task
             self.report.render_name()
         module, ctx = self._prepare(cancel_scope)
+        if context.verify_folder is not None:
+            self._inputs.verify_folders(context.verify_folder)
         await self._review.bind(ctx)
         self.report.param_digests = await self._inputs.state_digests(context.digests)
         self._param_secrets.clear()  # secrets in when and become reach no file

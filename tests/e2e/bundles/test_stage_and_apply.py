@@ -589,3 +589,41 @@ def test_maps_keep_their_order(site):
     task = {"file": {"content": "{{ playlist | join(' ') }}", "dest": "order"}}
     stage_and_apply(site, [task], playlist={"intro": 5, "film": 90, "credits": 3})
     assert written(site) == {"order": "intro film credits"}
+
+
+@pytest.mark.parametrize("loop", [{}, {"for_each": [1]}])
+@pytest.mark.parametrize(
+    ("variable", "code", "files"),
+    [
+        ("skip=*.hd", 1, {"a.hd", "a.4k", "stale"}),
+        ("folder=films", 1, {"a.hd", "a.4k", "stale"}),
+        ("folder=films/de/more", 1, {"a.hd", "a.4k", "stale"}),
+        ("also=stale", 0, {"a.hd", "a.4k", "stale", "more"}),
+        ("folder=films/../films/de", 0, {"a.hd", "a.4k", "more"}),
+    ],
+)
+def test_other_variables_never_sync_a_part_of_a_folder(site, loop, variable, code, files):
+    (site.project / "films/de/more").mkdir(parents=True)
+    for name in ("films/de/a.hd", "films/de/a.4k", "films/de/more/b.hd", "films/index"):
+        site.write(name, "")
+    for name in ("a.hd", "a.4k", "stale"):
+        (site.out / name).touch()
+    exclude = ["{{ skip }}", "{{ also | default(skip) }}"]
+    sync = {"src": "{{ folder }}", "dest": str(site.out), "delete": True, "exclude": exclude}
+    variables = {"skip": "*.4k", "folder": "films/de"}
+    site.write("site.yml", json.dumps({"vars": variables, "tasks": [{"sync": sync, **loop}]}))
+    site.stage("-t", "lobby")
+    result = site.run("apply", "--bundle", site.lobby, "-t", "lobby", "-e", variable)
+    assert (result.returncode, set(os.listdir(site.out))) == (code, files), result
+    assert ("stage it again" in result.stdout) == bool(code)
+
+
+def test_plugin_is_never_given_a_part_of_a_folder(site):
+    task = {"module": "signage_sync", "params": {"source": "{{ folder }}", "dest": str(site.out)}}
+    (site.project / "slides/de").mkdir()
+    site.write("slides/de/b.png", "")
+    site.write("site.yml", json.dumps({"vars": {"folder": "slides/de"}, "tasks": [task]}))
+    site.stage("-t", "lobby")
+    result = site.run("apply", "--bundle", site.lobby, "-t", "lobby", "-e", "folder=./slides")
+    assert (result.returncode, os.listdir(site.out)) == (1, [])
+    assert "only a part of ./slides" in result.stdout
