@@ -115,6 +115,8 @@ def _replace(temporary: str, destination: Path) -> None:
 def _copy_labels(destination: Path, temporary: str) -> None:
     """Copy the ACL and SELinux label to the temporary file."""
     if sys.platform == "linux":
+        with contextlib.suppress(OSError):  # what the folder's default ACL has granted
+            os.removexattr(temporary, "system.posix_acl_access")
         for name in ("system.posix_acl_access", "security.selinux"):
             with contextlib.suppress(OSError):  # absent or unsupported
                 os.setxattr(temporary, name, os.getxattr(destination, name))
