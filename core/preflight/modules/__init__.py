@@ -20,6 +20,7 @@ T = TypeVar("T")
 _FILES = (
     "archive",
     "authorized_key",
+    "cron",
     "directory",
     "download",
     "file",

@@ -1,0 +1,363 @@
+"""Manages a job or a variable in a crontab.
+
+That is an account's own crontab, or a file in `/etc/cron.d`. All other lines are kept. The target
+needs cron, with its `crontab` program.
+
+```yaml
+- name: Fetch the films at night
+  cron:
+    name: films
+    schedule: 30 3 * * mon-fri
+    job: /usr/local/bin/fetch-films >/var/log/films-$(date +%a).log 2>&1
+    file: exhibit
+- name: Send no mail
+  cron: {variable: MAILTO, value: "", file: exhibit}
+```
+
+## Jobs
+
+A job is one line that ends with the comment `# preflight: NAME`. It replaces an equal line without
+the comment, or the job that Ansible has stored under the same name. If someone has commented it
+out, it is restored.
+
+Write `job` as you would in a shell: each `%` is escaped for you. Versions of cron disagree about a
+backslash before `%` or before another backslash, so put such a command in a script.
+
+If the schedule limits both the day of the month and the day of the week, cron runs the job when
+either matches.
+
+## Variables
+
+A variable applies to all jobs below it, including other people's. A new one goes to the top, and an
+existing one is changed in place. cron does not expand `$NAME` in a value.
+
+## Files in /etc/cron.d
+
+These need root. A file is removed with its last line. A new one has the mode `0644`, and any that
+receives a secret gets `0600`. The task fails if the file is a link, or if cron would ignore it
+because an account other than root can write to it.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from preflight.errors import ModuleError
+from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.resources import Resource, path_resource
+from preflight.modules.support.base import Applied, Diff, StateModule, changed
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.modules.support.script_output import NEED, assign, expect, fields
+
+_MAX_COMMAND_BYTES = 990  # cron rejects the whole file for a command of about 1000 bytes
+_NICKNAMES = ("reboot", "hourly", "daily", "midnight", "weekly", "monthly", "yearly", "annually")
+_MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+_WEEKDAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
+_TIME_FIELDS = (
+    ("minute", range(60), ()),
+    ("hour", range(24), ()),
+    ("day of the month", range(1, 32), ()),
+    ("month", range(1, 13), _MONTHS),
+    ("day of the week", range(8), _WEEKDAYS),
+)
+_TIME_RANGE = re.compile(r"(?:\*|(\w{1,3})-(\w{1,3}))(?:/([0-9]{1,2}))?|(\w{1,3})", re.ASCII)
+_JOB_LINE = re.compile(r"#?\s*(@\w+|[\d*]\S*(\s+\S+){4})\s")
+
+_CRONTAB = """
+need crontab id
+[ "$user" != "$(id -un)" ] || user=
+"""
+_INSPECT = """
+echo "account=${user:-$(id -un)}"
+[ -z "$user" ] || id -u "$user" >/dev/null 2>&1 || echo unknown_account=true
+"""
+# Any failure but a missing crontab must stop the task, or it would overwrite the entries.
+_READ_CRONTAB = """
+echo content:
+[ -z "$user" ] || id -u "$user" >/dev/null 2>&1 || exit 0
+{ error=$(crontab ${user:+-u "$user"} -l 2>&1 >&3) && exit 0; } 3>&1
+case $error in *"no crontab for"* | *"can't open"*"No such file"*) exit 0 ;; esac
+echo "$error" >&2
+exit 1
+"""
+_READ_FILE = """
+fail() { echo "$1" >&2; exit 1; }
+[ "$(id -u)" = 0 ] || fail "it needs root: log in as root, or set become"
+[ -d /etc/cron.d ] || fail "this cron has no /etc/cron.d: leave out the param file"
+[ ! -L "$path" ] || fail "it is a link: choose another file"
+echo content:
+[ -e "$path" ] || exit 0
+[ -z "$(find "$path" ! -user 0 -o -perm -020 -o -perm -002)" ] ||
+  fail "cron ignores it, because not only root can write to it: correct its owner and mode"
+cat "$path"
+"""
+# cron ignores the temporary file because of its dot.
+_RECEIVE = """
+new=$(mktemp "${folder:-${TMPDIR:-/tmp}}/.preflight.XXXXXX") || exit 1
+trap 'rm -f "$new"' EXIT
+if [ -n "$private" ] || [ -z "$path" ]; then :
+elif [ -e "$path" ]; then cp -p "$path" "$new"
+else chmod 644 "$new"
+fi || exit 1
+cat >"$new" || exit 1
+[ "$(wc -c <"$new")" -eq "$size" ] || { echo "the upload is incomplete" >&2; exit 1; }
+"""
+_WRITE_CRONTAB = 'crontab ${user:+-u "$user"} - <"$new"'
+_WRITE_FILE = 'if [ "$size" = 0 ]; then rm -f "$path"; else mv -f "$new" "$path"; fi'
+
+_Name = Annotated[
+    str,
+    Meta(
+        pattern=r"^[^\s#%\\\x00]+( [^\s#%\\\x00]+)*$(?!\n)",
+        description="a name without #, % or a backslash",
+    ),
+]
+_Variable = Annotated[
+    str, Meta(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$(?!\n)", description="a name such as MAILTO")
+]
+_Account = Annotated[str, Meta(pattern=r"^\w[\w.@$-]*$(?!\n)", description="an account's name")]
+_FileName = Annotated[
+    str,
+    Meta(
+        pattern=r"^[A-Za-z0-9_-]+$(?!\n)",
+        description="a name of letters, digits, - and _, because cron ignores other files",
+    ),
+]
+
+
+class CronParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    name: _Name | None = None
+    """The name that identifies the job in this crontab."""
+    schedule: str | None = None
+    """Minute, hour, day of the month, month and day of the week, as in `"*/15 8-18 * * *"`. Or one
+    of `"@reboot"`, `"@hourly"`, `"@daily"`, `"@weekly"`, `"@monthly"` and `"@yearly"`."""
+    job: str | None = None
+    """The shell command, on one line."""
+    variable: _Variable | None = None
+    """Instead of `name`: an environment variable, such as `PATH` or `MAILTO`."""
+    value: Scalar | None = None
+    """The value of that variable."""
+    user: _Account | None = None
+    """The account that runs the job, by default the task's own. Any other needs root."""
+    file: _FileName | None = None
+    """The name of a file in `/etc/cron.d`, to use instead of the account's crontab."""
+    ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the job or the variable."""
+
+    @property
+    def path(self) -> str:
+        """The file in /etc/cron.d, or an empty string."""
+        return f"/etc/cron.d/{self.file}" if self.file else ""
+
+
+class Crontab(msgspec.Struct, frozen=True, kw_only=True):
+    """The text of a crontab, and the account that would run the job."""
+
+    text: str
+    account: str
+    unknown_account: bool = False
+
+
+def bind_cron(args: Args) -> CronParams:
+    """Validate the params strictly, because one bad line disables a whole file."""
+    params = bind(args, CronParams)
+    if (params.name is None) == (params.variable is None):
+        raise invalid("set either name for a job, or variable")
+    own, other = ("schedule", "job"), ("value",)
+    if params.variable is not None:
+        own, other = other, own
+    for key in other:
+        if getattr(params, key) is not None:
+            raise invalid(f"{key} does not belong to a {'job' if params.name else 'variable'}")
+    if params.ensure == "absent":
+        return params
+    for key in own:
+        if getattr(params, key) is None:
+            raise invalid(f"{key} is missing")
+    if params.variable is None:
+        _check_schedule(params.schedule or "")
+        _check_job(params)
+    else:
+        _assignment(params)
+    return params
+
+
+def _check_schedule(schedule: str) -> None:
+    parts = schedule.split()
+    if len(parts) == 1 and parts[0] in (f"@{name}" for name in _NICKNAMES):
+        return
+    if len(parts) != len(_TIME_FIELDS):
+        raise invalid(f"schedule {schedule!r} must be five fields, as in '30 3 * * *', or '@daily'")
+    for part, (label, valid, names) in zip(parts, _TIME_FIELDS, strict=True):
+        if not all(_is_time_range(item, valid, names) for item in part.lower().split(",")):
+            forms = f"*, {valid[0]} to {valid[-1]}, a rising range, or a step such as */2"
+            raise invalid(f"schedule: the {label} {part!r} must be {forms}")
+
+
+def _is_time_range(text: str, valid: range, names: tuple[str, ...]) -> bool:
+    if not (match := _TIME_RANGE.fullmatch(text)):
+        return False
+    first, last, step, single = match.groups()
+    numbers = [
+        valid[names.index(word)] if word in names else int(word) if word.isdigit() else -1
+        for word in filter(None, (first, last, single))
+    ]
+    in_range = all(number in valid for number in numbers) and 0 < int(step or 1) <= len(valid)
+    return in_range and numbers == sorted(numbers)
+
+
+def _check_job(params: CronParams) -> None:
+    job = (params.job or "").strip()
+    if not job or re.search(r"[\0\r\n]", job):
+        raise invalid("job must be one line: put a longer one in a script")
+    if "\\%" in job:
+        raise invalid("job has \\%: write only %, which is escaped for you")
+    if "\\\\" in job or job.endswith("\\"):
+        raise invalid("job has a double or final backslash, which cron changes: use a script")
+    if len(f"{_command(params)}{_marker(params)}".encode()) > _MAX_COMMAND_BYTES:
+        raise invalid(f"job and name exceed {_MAX_COMMAND_BYTES} bytes: put the job in a script")
+
+
+def _command(params: CronParams) -> str:
+    return (params.job or "").strip().replace("%", "\\%")
+
+
+def _marker(params: CronParams) -> str:
+    return f" # preflight: {params.name}"
+
+
+def _assignment(params: CronParams) -> str:
+    value = as_text(params.value if params.value is not None else "")
+    quote = "'" if '"' in value else '"'
+    line = f"{params.variable}={quote}{value}{quote}"
+    if quote in value or re.search(r"[\0\r\n]", value) or len(line.encode()) > _MAX_COMMAND_BYTES:
+        raise invalid("value must be one short line, with at most one kind of quotes")
+    if value != value.strip():
+        raise invalid("value begins or ends with a space, which cron may drop: remove it")
+    return line
+
+
+def _job_lines(params: CronParams, lines: list[str], account: str) -> tuple[list[int], str]:
+    """Return the positions of the lines that belong to the job, and the line that it should be."""
+    start = [*(params.schedule or "").split(), *([account] if params.file else [])]
+    positions: list[int] = []
+    for index, line in enumerate(map(str.strip, lines)):
+        is_equal = params.job and line.split(None, len(start)) == [*start, _command(params)]
+        if line.endswith(_marker(params)) or (is_equal and params.ensure == "present"):
+            positions.append(index)
+        elif line == f"#Ansible: {params.name}":
+            has_job = _JOB_LINE.match("".join(lines[index + 1 : index + 2]))
+            is_ours = has_job and " # preflight: " not in lines[index + 1]
+            positions += [index, index + 1] if is_ours else [index]
+    return sorted(set(positions)), " ".join([*start, _command(params)]) + _marker(params)
+
+
+def _variable_lines(params: CronParams, lines: list[str]) -> tuple[list[int], str]:
+    """Return the positions of the variable's assignments, and the line that it should be."""
+    pattern = re.compile(rf"""\s*{params.variable}\s*=[ \t]*(["']?)(.*?)\1[ \t]*""")
+    values = {
+        index: match[2] for index, line in enumerate(lines) if (match := pattern.fullmatch(line))
+    }
+    if params.ensure == "absent":
+        return list(values), ""
+    if len(values) > 1:
+        message = f"{params.variable} is set {len(values)} times, for different jobs"
+        raise ModuleError(f"{message}: remove it first, or use another file")
+    for index, value in values.items():
+        if value and value == as_text(params.value if params.value is not None else ""):
+            return [index], lines[index]
+    return list(values), _assignment(params)
+
+
+def _shown(lines: list[str]) -> str | None:
+    """Return lines for the diff. An escaped % would keep a secret from being masked."""
+    text = "\n".join(lines).replace("\\%", "%")
+    return text.encode(errors="surrogateescape").decode(errors="replace") or None
+
+
+class CronModule(StateModule[CronParams, Crontab]):
+    def bind(self, args: Args) -> CronParams:
+        return bind_cron(args)
+
+    def title(self, params: CronParams) -> str:
+        return f"the cron job {params.name}" if params.name else f"cron's {params.variable}"
+
+    def resources(self, params: CronParams, crontab: Crontab) -> list[Resource]:
+        return [path_resource(params.path) if params.file else ("crontab", crontab.account)]
+
+    async def inspect(self, params: CronParams, ctx: TaskContext) -> Crontab:
+        script = NEED + assign(user=params.user, path=params.path) + _CRONTAB + _INSPECT
+        result = await ctx.exec(script + (_READ_FILE if params.file else _READ_CRONTAB), short=True)
+        problem = f"cannot edit {params.path or 'the crontab'}"
+        expect(result, problem)
+        if result.truncated:
+            raise ModuleError(f"{problem}: it is larger than 1 MiB")
+        head, _, text = result.stdout.decode(errors="surrogateescape").partition("\ncontent:\n")
+        values = fields(head)
+        unknown = "unknown_account" in values
+        return Crontab(text=text, account=values["account"], unknown_account=unknown)
+
+    def diff(self, params: CronParams, crontab: Crontab) -> Diff:
+        is_present = params.ensure == "present"
+        if is_present and crontab.unknown_account:
+            raise ModuleError(f"there is no account {crontab.account}: create it with 'user'")
+        lines = crontab.text.removesuffix("\n").split("\n") if crontab.text else []
+        if params.name:
+            positions, line = _job_lines(params, lines, crontab.account)
+        else:
+            positions, line = _variable_lines(params, lines)
+        before, after = [lines[index] for index in positions], [line] if is_present else []
+        where = params.path or f"crontab of {crontab.account}"
+        changes = changed(
+            f"{where} ({params.name or params.variable})", _shown(before), _shown(after)
+        )
+        if before != after and not changes:
+            changes = changed(f"{where} ({params.name}, % escaped)", "no", "yes")
+        if is_present and lines and not crontab.text.endswith("\n"):  # cron ignores such a file
+            changes += changed(f"{where} (final newline)", "no", "yes")
+        edited = [text for index, text in enumerate(lines) if index not in positions]
+        start = positions[0] if positions else len(lines) if params.name else 0
+        edited[start:start] = after
+        text = "".join(f"{text}\n" for text in edited)
+        return Diff(changes=changes, steps={"text": text if text.strip() else ""})
+
+    async def change(
+        self, params: CronParams, _crontab: Crontab, diff: Diff, ctx: TaskContext
+    ) -> Applied[Crontab]:
+        content = str(diff.steps["text"]).encode(errors="surrogateescape")
+        variables = assign(
+            user=params.user,
+            path=params.path,
+            folder=params.path.rpartition("/")[0],
+            size=len(content),
+            private=bool(ctx.used_secrets),
+        )
+        write = _WRITE_FILE if params.file else _WRITE_CRONTAB
+        result = await ctx.exec(NEED + variables + _CRONTAB + _RECEIVE + write, stdin=content)
+        expect(result, f"cannot write {params.path or 'the crontab'}", prefer=('"-"',))
+        return Applied()
+
+
+BUILTIN = Builtin(
+    CronParams,
+    CronModule(),
+    Requirements(batchable=True),
+    bind_cron,
+    category="system",
+    ansible={
+        "cron": "{name: films, schedule: 30 3 * * *, job: fetch-films}",
+        "cronvar": "{variable: MAILTO, value: root}",
+    },
+    param_hints={
+        "minute hour day dom month weekday dow": "write all five in `schedule: 30 3 * * *`",
+        "special_time": "write `schedule: '@daily'`, with @ before the name",
+        "cron_file": "write `file: exhibit`, with the name of a file in /etc/cron.d",
+        "env": "set a variable in a task of its own: `{variable: MAILTO, value: root}`",
+        "disabled": "write `ensure: absent` to stop the job",
+    },
+)
