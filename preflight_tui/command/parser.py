@@ -136,6 +136,8 @@ def build_parser(command: Command, name: str) -> Parser:
         _list_subcommands(parser, command.subcommands)
         return parser
     _import_command(command).add_arguments(parser)
+    if "--output" in parser.options and "--verbose" not in parser.options:
+        _accept_legacy_output_flags(parser)
     parser.add_argument("--debug", action="store_true", help="log diagnostic details to stderr")
     # The console passes these to the commands that it starts.
     parser.add_argument("--engine-ready-fd", type=int, default=-1, help=SUPPRESS)
@@ -144,6 +146,15 @@ def build_parser(command: Command, name: str) -> Parser:
     arguments = [*required, *parser.positionals]
     parser.usage = " ".join([name, "[OPTIONS]", *map(_format_usage, arguments)])
     return parser
+
+
+def _accept_legacy_output_flags(parser: Parser) -> None:
+    """Accept and ignore the flags that Preflight 1.0 allows wherever it has ``--output``."""
+    if "--var" in parser.options:  # keeps this abbreviation unambiguous
+        parser.add_argument("--v", dest="var", action="append", help=SUPPRESS)
+    parser.add_argument("-v", "--verbose", action="store_true", default=SUPPRESS, help=SUPPRESS)
+    if "--max-fail-lines" not in parser.options:
+        parser.add_argument("--max-fail-lines", type=int, default=SUPPRESS, help=SUPPRESS)
 
 
 def _list_subcommands(parser: Parser, subcommands: Mapping[str, Command]) -> None:

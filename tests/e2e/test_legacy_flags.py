@@ -95,3 +95,19 @@ def test_concurrency_0_means_all_targets(folder: Path) -> None:
     argv = "check", "play.yml", "--concurrency", "0", "--output", "json"
     started = json.loads(preflight(folder, *argv).out.splitlines()[0])
     assert started["concurrency"] == 3
+
+
+@pytest.mark.parametrize("command", ["plan", "validate"])
+def test_output_flags_of_a_run_are_ignored_elsewhere(folder: Path, command: str) -> None:
+    flags = "-v", "--verbose", "--max-fail-lines", "3", "--v", "a=b"
+    result = preflight(folder, command, "play.yml", *flags)
+    assert (result.code, result) == (0, preflight(folder, command, "play.yml"))
+
+
+def test_keep_runs_0_keeps_all(folder: Path) -> None:
+    (folder / "preflight.yml").write_text("settings: {keep_runs: 1}\n")
+    (folder / "play.yml").write_text("---\ntasks: []\n---\n")
+    for name in ("a", "b"):
+        assert preflight(folder, "apply", "play.yml", "--keep-runs=0", "--run-id", name).code == 0
+    runs = json.loads(preflight(folder, "runs", "--output", "json").out)
+    assert sorted(run["run"] for run in runs) == ["a", "b"]

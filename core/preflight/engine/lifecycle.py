@@ -140,7 +140,8 @@ class Engine:
         project = self._prepared.project.folder
         if not self._request.bundle:
             summarize_runs(project, list_runs(project))
-        prune(project, self._prepared.settings.keep_runs)
+        if keep := self._prepared.settings.keep_runs:
+            prune(project, keep)
 
     def _open_state(self) -> tuple[bytes, StateRecorder]:
         """Start recording the state. Return the project's digest key and the recorder."""

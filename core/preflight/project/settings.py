@@ -20,9 +20,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """The limits and timeouts of a run.
 
     ``cancel_grace``, ``init_timeout`` and ``timeout`` are in seconds. ``concurrency`` targets run
-    at once, in ``processes`` processes. ``keep_runs`` counts finished runs. ``keep_from_plugins``
-    lists environment variables to hide from plugins, with ``*`` as a wildcard. The first three
-    defaults come from docs/protocol.md, sections 2 and 5.
+    at once, in ``processes`` processes. ``keep_runs`` counts finished runs; 0 keeps all.
+    ``keep_from_plugins`` lists environment variables to hide from plugins, with ``*`` as a
+    wildcard. The first three defaults come from docs/protocol.md, sections 2 and 5.
     """
 
     cancel_grace: float = 2.0
@@ -40,6 +40,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 
 
 _Count = Annotated[int, Meta(ge=1, description="a positive integer")]
+_KeptRuns = Annotated[int, Meta(ge=0, description="a number of runs, or 0 for all")]
 _MessageBytes = Annotated[int, Meta(ge=4096, description="a size of at least 4096 bytes")]
 _Variable = Annotated[
     str,
@@ -57,7 +58,7 @@ class ProjectSettings(
     max_message_bytes: _MessageBytes | None = None
     concurrency: _Count | None = None
     processes: _Count | None = None
-    keep_runs: _Count | None = None
+    keep_runs: _KeptRuns | None = None
     keep_from_plugins: list[_Variable] | None = None
 
     def overrides(self) -> dict[str, object]:

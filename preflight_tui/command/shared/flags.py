@@ -140,9 +140,9 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
     add("--run-id", default="", metavar="ID", help="use this id for the run")
     add(
         "--keep-runs",
-        type=_int_at_least(1),
+        type=_int_at_least(0),
         metavar="N",
-        help="keep the last N finished runs (default: 20)",
+        help="keep the last N finished runs (default: 20; 0: all)",
     )
     add(
         "--max-message-bytes",

@@ -9,12 +9,13 @@ import contextlib
 import errno
 import gc
 import re
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import TypeAlias, cast
 
 import yaml
+from yaml.composer import ComposerError
 from yaml.reader import ReaderError
 
 from preflight.errors import ConfigError, Problem
@@ -179,7 +180,7 @@ def read_text(path: Path) -> str:
 def parse_source(file: str, text: str) -> Source:
     """Parse YAML text; ``file`` is the name used in error messages."""
     try:
-        root: yaml.Node | None = yaml.compose(text, Loader=_LOADER)
+        root = _compose(text)
     except yaml.MarkedYAMLError as exc:
         raise ConfigError([syntax_problem(file, text, exc)]) from exc
     except ReaderError as exc:
@@ -201,6 +202,18 @@ def parse_source(file: str, text: str) -> Source:
             )
         raise ConfigError(builder.problems)
     return Source(file, data, root, text)
+
+
+def _compose(text: str) -> yaml.Node | None:
+    """Return the only document that has content, so that a trailing ``---`` does no harm."""
+    root: yaml.Node | None = None
+    for node in cast("Iterator[yaml.Node]", yaml.compose_all(text, Loader=_LOADER)):  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
+        if node.tag == PLAIN and not node.value:
+            continue
+        if root is not None:
+            raise ComposerError(problem="expected a single document", problem_mark=node.start_mark)
+        root = node
+    return root
 
 
 def scalar(text: str) -> object:

@@ -26,7 +26,11 @@ _HINTS: tuple[tuple[str, str, str], ...] = (
     ("mapping values are not allowed", r"", "a value that contains ': ' must be in quotes"),
     ("unknown escape", r"", BACKSLASH_HINT),
     ("expected hexdecimal", r"", BACKSLASH_HINT),
-    ("expected a single document", r"", "only one document per file is allowed: remove the ---"),
+    (
+        "expected a single document",
+        r"",
+        "a file holds only one document: remove the --- above",
+    ),
     ("did not find expected key", r"", "check the indentation and the quotes here"),
     ("expected '-' indicator", r"", "indent this line like the other list items"),
 )

@@ -74,7 +74,7 @@ def test_console_is_the_default() -> None:
     [
         (["apply"], "PLAYBOOK"),
         (["apply", "p.yml", "--timeout", "5"], "such as 90s"),
-        (["apply", "p.yml", "--keep-runs", "0"], "an integer of at least 1"),
+        (["apply", "p.yml", "--processes", "0"], "an integer of at least 1"),
         (["apply", "p.yml", "--concurrency", "-1"], "--concurrency"),
         (["apply", "p.yml", "--max-message-bytes", "4095"], "an integer of at least 4096"),
         (["apply", "p.yml", "--output", "xml"], "text"),

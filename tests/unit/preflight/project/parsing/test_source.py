@@ -208,3 +208,13 @@ def test_any_text_is_a_document_or_a_config_error(text: str) -> None:
 def test_a_number_is_printed_as_it_was_written(number: float) -> None:
     data = cast("list[object]", parse_source("p.yml", f"[{number}]").data)
     assert str(data[0]) == str(number)
+
+
+@pytest.mark.parametrize("text", ["a: 1\n---\n", "---\na: 1\n--- # end\n...\n", "---\n---\na: 1"])
+def test_empty_documents_are_ignored(text: str) -> None:
+    assert parse_source("f", text).data == {"a": 1}
+
+
+def test_a_second_document_is_never_dropped() -> None:
+    with pytest.raises(ConfigError, match=r"f:4:1: .* only one document"):
+        parse_source("f", "a: 1\n---\n---\nb: 2\n")
