@@ -198,3 +198,17 @@ def test_playbooks_are_found_by_content(tmp_path):
         Path(name).write_text("name: x\r\ntasks: [", encoding="utf-16")
     Path("data.yml").write_text("nested:\n  tasks: []")
     assert find_playbooks(tmp_path) == [tmp_path / "site.yml", tmp_path / "halls/a.yaml"]
+
+
+async def test_a_playbook_with_targets_runs_only_on_those():
+    Path("site.yml").write_text(f"targets: hall\n{PLAYBOOK}")
+    app, started = HomeApp(load_overview(Path.cwd())), []
+    app.start_run = started.append
+    async with home(app) as ui:
+        await ui.press("2")
+        await ui.sees("1 of 2")
+        await ui.press("a")
+        await ui.sees("Apply to 1 target")
+        await ui.press("y", "t", *"far", "enter", "c")
+        await ui.sees("None of the selected targets")
+    assert started == [["apply", "site.yml", "-t", "here"]]

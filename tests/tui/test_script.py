@@ -49,7 +49,7 @@ async def test_script_runs_only_on_the_marked_targets(console: Opener, tmp_path:
         await ui.press("r")
         await ui.until(lambda: ui.app.next_command)
     command = ui.app.next_command or []
-    assert command[2:] == ["--target=db-01", "--var=a=b", f"--secret-var=k=@{Path.cwd()}/k"]
+    assert command[2:] == ["--target=host:db-01", "--var=a=b", f"--secret-var=k=@{Path.cwd()}/k"]
     (tmp_path / "k").write_text("secret")
     line = [sys.executable, "-m", "preflight_tui", "--no-ui", *command[:-1], "-v"]
     result = subprocess.run(line, capture_output=True, text=True, check=False, cwd=tmp_path)

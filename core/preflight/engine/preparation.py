@@ -21,10 +21,11 @@ from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
 from preflight.project.actions.remote import locate
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project, find_project, select
+from preflight.project.inventory.loader import Project, find_project
 from preflight.project.parsing.source import pause_collector
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.playbook.model import Playbook
+from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
 from preflight.request import Request
@@ -36,7 +37,7 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.validation.lint import lint_playbook
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
-from preflight.validation.variables import misspelt_vars
+from preflight.validation.variables import hidden_vars, misspelt_vars
 
 T = TypeVar("T")
 
@@ -86,6 +87,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
     def warnings(self) -> list[Problem]:
         """Return the warnings about the project and playbook. They do not prevent a run."""
         warnings = misspelt_vars(self.playbook, self.project, self.plans, _overrides(self.request))
+        warnings += hidden_vars(self.playbook, self.project, self.plans, _overrides(self.request))
+        warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
@@ -156,7 +159,8 @@ def try_prepare(
         return None, problems
     playbook, base = loaded[0], project or Project(folder=project_folder(folder))
     discovery = attempt(lambda: pin(discovery, read_pins(base.folder))) or discovery
-    hosts = attempt(lambda: select(base, request.targets)) if project is not None else []
+    targets = PlaybookTargets(playbook, base)
+    hosts = attempt(lambda: targets.select(request.targets)) if project is not None else []
     # After an error, a tag may belong to a task that failed to load.
     selection = msgspec.structs.replace(request, tags=(), skip_tags=()) if problems else request
     plans, plan_problems = plan_request(selection, playbook, base, hosts or [], discovery)

@@ -7,12 +7,14 @@ from collections.abc import Callable, Sequence
 from functools import lru_cache
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import TextJoiner, texts_in
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
+from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.variables import parse_override
 
 _FACTS = re.compile(r"\b(facts|env)\b")
@@ -60,25 +62,31 @@ def plan(
             valid.append(text)
         except ConfigError as exc:
             problems += exc.problems
-    tasks = playbook.tasks
-    skipped = frozenset(task.key for task in tasks if not _is_selected(task, tags, skip_tags))
-    running = [task for task in tasks if task.key not in skipped]
-    plans: list[TargetPlan] = []
-    tasks_use_facts, joiner = _tasks_use_facts(running, playbook.plugins), TextJoiner()
-    for host in hosts:
-        scope = merge_vars(project, host, playbook.vars, valid)
-        plans.append(
-            TargetPlan(
-                host=host,
-                vars=scope,
-                tasks=tasks,
-                skipped_by_tag=skipped,
-                modules={name: kind for name, kind in kinds.items() if kind},
-                needs_facts=tasks_use_facts
-                or any(map(_uses_facts, map(joiner.of, scope.values()))),
-                own_facts=project.facts,
-            )
+
+    def common_plan(host: Host, tasks: list[TaskSpec]) -> TargetPlan:
+        """Return the part of a plan that all hosts with these tasks share."""
+        skipped = frozenset(task.key for task in tasks if not _is_selected(task, tags, skip_tags))
+        running = [task for task in tasks if task.key not in skipped]
+        return TargetPlan(
+            host=host,
+            vars={},
+            tasks=tasks,
+            skipped_by_tag=skipped,
+            modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
+            needs_facts=_tasks_use_facts(running, playbook.plugins),
+            own_facts=project.facts,
         )
+
+    targets, joiner = PlaybookTargets(playbook, project), TextJoiner()
+    by_tasks: dict[int, TargetPlan] = {}
+    plans: list[TargetPlan] = []
+    for host in hosts:
+        tasks, variables = targets.share(host)
+        if (common := by_tasks.get(id(tasks))) is None:
+            common = by_tasks[id(tasks)] = common_plan(host, tasks)
+        scope = merge_vars(project, host, variables, valid)
+        needs_facts = common.needs_facts or any(map(_uses_facts, map(joiner.of, scope.values())))
+        plans.append(replace(common, host=host, vars=scope, needs_facts=needs_facts))
     return plans, problems
 
 

@@ -12,7 +12,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.plan.completed_tasks import Retry, covers
 from preflight.plan.planner import TargetPlan
 from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.playbook.model import actions_of
+from preflight.project.playbook.model import TaskSpec, actions_of
 from preflight.project.playbook.task_keys import slug
 
 _MAX_LISTED = 12
@@ -60,9 +60,14 @@ def plan_retry(plans: Sequence[TargetPlan], retry: Retry) -> list[TargetPlan]:
     return narrowed
 
 
+def _all_tasks(plans: Sequence[TargetPlan]) -> list[TaskSpec]:
+    lists = {id(plan.tasks): plan.tasks for plan in plans}  # most targets share one
+    return list({task.key: task for tasks in lists.values() for task in tasks}.values())
+
+
 def _ambiguous_keys(plans: Sequence[TargetPlan], retry: Retry) -> Iterator[str]:
     """Yield an error for each name shared by more or fewer tasks than before: keys have shifted."""
-    tasks = plans[0].tasks if plans and retry.planned else []
+    tasks = _all_tasks(plans) if retry.planned else []
     named = [(step.key, step.name) for step in (*tasks, *actions_of(tasks))]
     slugs = {(*key.rpartition("/")[:2], slug(name)) for key, name in named}
 
@@ -107,7 +112,7 @@ def _path_error(plans: Sequence[TargetPlan], path: str) -> str:
         return ""
     if plan is None:
         names = [plan.host.name for plan in plans]
-        named = [*names, *(task.name for task in plans[0].tasks)] if plans else names
+        named = [*names, *(task.name for task in _all_tasks(plans))]
         hint = did_you_mean(target, named) or f"; valid names: {_format_names(named)}"
         return f"--only {path}: the run has no target or task {target!r}{hint}"
     keys = [task.key for task in plan.tasks]

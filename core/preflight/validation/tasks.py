@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
+from itertools import islice
 from pathlib import Path
 
 from preflight.errors import ModuleError, PreflightError, Problem
@@ -109,8 +110,9 @@ def unsupported_tasks(
             continue
         for kind, group in by_platform.items():
             if message := _incompatibility(task, *kind, prerenderer[kind]):
-                names = ", ".join(plan.host.name for plan in group[:5])
-                yield task.problem(f"cannot run on {names}: {message}")
+                names = (plan.host.name for plan in group if task in plan.tasks)
+                if listed := ", ".join(islice(names, 5)):
+                    yield task.problem(f"cannot run on {listed}: {message}")
 
 
 def _incompatibility(task: TaskSpec, runtime: str, transport: str, prerenderer: Prerenderer) -> str:

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import cast
 
 from preflight.errors import Problem
 from preflight.plan.planner import TargetPlan
+from preflight.project.actions.remote import is_remote
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, action_chain, actions_of
 from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.templating.template import check_template, required_vars
+from preflight.project.playbook.used_vars import mentioned_names, texts_of
+from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import value_at
 from preflight.validation.template_files import TemplateFile
 
@@ -180,3 +184,64 @@ def misspelt_vars(
         for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
         if (hint := did_you_mean(name, defined))
     ]
+
+
+def hidden_vars(
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
+) -> Iterator[Problem]:
+    """Warn where an input's default wins over a variable of the same name and another value.
+
+    A variable of the playbook itself counts only if nothing else uses it.
+    """
+    from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
+    for action in actions_of(playbook.tasks):
+        if any(not _is_own_action(outer) for outer in action.actions):
+            continue  # the call cannot be edited
+        for name, default in action.inputs.defaults.items():
+            if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
+                continue
+            hosts = [plan.host for plan in plans if _hides(action, name, plan)]
+            if not hosts:
+                continue
+            if name in from_flags:
+                hidden = f"-e {name}"
+            elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):
+                hidden = f"the variable {name!r} of {owner.name}"
+            elif _is_unused(name, playbook):
+                hidden = f"the playbook's variable {name!r}"
+            else:
+                continue
+            yield action.problem(
+                f"the default of the input {name!r} hides {hidden}: to use it, add "
+                f"{_passing(name, default)} under 'with'; to keep the default, set it there"
+            )
+
+
+def _is_own_action(action: Action) -> bool:
+    return not (action.ref.startswith("preflight/") or is_remote(action.ref))
+
+
+def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
+    """Return whether the action runs with a default that differs from the target's variable."""
+    if plan.vars.get(name) is None:
+        return False
+    value, default = plan.vars[name], action.inputs.defaults[name]
+    with suppress(ValueError):  # -e gives text, which a typed input would convert
+        value, default = action.inputs.coerce(name, value), action.inputs.coerce(name, default)
+    running = (task for task in plan.tasks if task.key not in plan.skipped_by_tag)
+    return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
+
+
+def _is_unused(name: str, playbook: Playbook) -> bool:
+    texts = [text for task in playbook.tasks for text in texts_of(task)]
+    names = mentioned_names(playbook.vars, texts)
+    return names is not None and name not in names
+
+
+def _passing(name: str, default: object) -> str:
+    """Return the entry of ``with`` that passes a variable on, keeping a simple default."""
+    expression = name if name.isidentifier() else f"vars[{json.dumps(name)}]"
+    if isinstance(default, str | int | float) and not has_template(default):
+        expression += f" | default({json.dumps(default, ensure_ascii=False)})"
+    quoted = expression.replace("'", "''")
+    return f"{name}: '{{{{ {quoted} }}}}'"

@@ -10,7 +10,7 @@ import msgspec
 from preflight.engine.queries import describe_route
 from preflight.errors import ConfigError, PreflightError
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import layers_of, select
+from preflight.project.inventory.loader import host_selector, layers_of, select
 from preflight.project.variables import explain
 from preflight_tui.command.inventory.list import project_with_inventory
 from preflight_tui.command.shared.flags import add_output_flags
@@ -27,7 +27,8 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Print each variable with its value, its layer, and the values that it overrides."""
     project = project_with_inventory()
-    hosts = select(project, [args.target])
+    is_host = any(host.name == args.target for host in project.hosts)
+    hosts = select(project, [host_selector(project, args.target) if is_host else args.target])
     if len(hosts) != 1:
         raise ConfigError(f"{args.target!r} matches {len(hosts)} targets: specify exactly one")
     host, variables = hosts[0], explain(layers_of(project, hosts[0]))

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from time import time_ns
 
 from preflight.errors import ConfigError
+from preflight.project.inventory.loader import HOST_PREFIX
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, implies_windows
 from preflight.request import Request, load_request
 from preflight_tui.console.actions.targets import join_names, marked
@@ -94,7 +95,7 @@ def _is_windows(row: Row) -> bool | None:
 
 def _arguments(request: Request, targets: Sequence[str]) -> list[str]:
     """Return the arguments that select ``targets`` and repeat the request's variables."""
-    args = [f"--target={target}" for target in targets]
+    args = [f"--target={HOST_PREFIX}{target}" for target in targets]
     args += [f"--var={override}" for override in request.overrides]
     for name, source in request.secret_vars.items():
         file = os.path.join(request.folder or "", source[1:]) if source else ""

@@ -45,6 +45,15 @@ class PlaybooksScreen(HomeScreen):
     def _report(self) -> Report:
         return self.home.reports.get(self.selected) or Report()
 
+    def _names(self) -> list[str]:
+        """Return the chosen targets that the selected playbook is for."""
+        chosen, own = self.home.chosen_names(), self._report.targets
+        if own is None:
+            return chosen
+        if len(chosen) == len(self.home.overview.targets):
+            return own  # may include this machine, which need not be in the inventory
+        return list(filter(set(own).__contains__, chosen))
+
     def _file_label(self, path: str) -> str:
         return plain(Path(os.path.relpath(path, self.home.folder)).as_posix())
 
@@ -70,7 +79,7 @@ class PlaybooksScreen(HomeScreen):
         if not self.selected:
             self.detail.show([[("No YAML file in this project has a tasks list.", "muted")]])
             return
-        report, choices, names = self._report, self.home.choices, self.home.chosen_names()
+        report, choices, names = self._report, self.home.choices, self._names()
         count = f"{len(names)} of {len(self.home.overview.targets)}"
         tags = plain(", ".join(choices.tags.get(self.selected, ()))) or "all"
         available = plain(f"  available: {', '.join(report.tags)}") if report.tags else ""
@@ -170,7 +179,7 @@ class PlaybooksScreen(HomeScreen):
         line = shlex.join(["preflight", *command])
         shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
         lines: list[Parts] = [*self._scope_lines(), [], [("$ ", "muted"), (shown, "in")]]
-        count = pluralize(len(home.chosen_names()), "target")
+        count = pluralize(len(self._names()), "target")
         answers = [
             # Not "a": a repeated key press must not confirm.
             Answer("y", f"Apply to {count}", lambda: home.start_run(command)),
@@ -179,15 +188,18 @@ class PlaybooksScreen(HomeScreen):
         ChoiceDialog("Apply", lines, *answers).open(home)
 
     def _scope_lines(self) -> list[Parts]:
-        names = join_names(self.home.chosen_names())
+        names = join_names(self._names())
         environment = plain(self.home.overview.project.environment)
         where = (f" in {environment}" if environment else "", "warning")
         return [[(self._file_label(self.selected), "bold"), where, (f" on {names}", "")]]
 
     def _command(self, *verb: str) -> list[str]:
         """Return the command line for the current choices, or an empty list if nothing can run."""
-        home, names = self.home, self.home.chosen_names()
+        home, names = self.home, self._names()
         if not self.selected:
+            return []
+        if not names and home.chosen_names():
+            self.notify("None of the selected targets is among the playbook's targets.")
             return []
         if not names:
             self.notify(f"No target is selected. Press {self.key('home.targets')} to select some.")

@@ -11,6 +11,7 @@ from pathlib import Path
 from preflight.engine.status import TargetStatus
 from preflight.errors import EXIT_CANCELLED
 from preflight.events import TaskSource
+from preflight.project.inventory.loader import host_selector
 from preflight_tui.console.actions.task_source import open_editor
 from preflight_tui.console.base_app import BaseApp
 from preflight_tui.console.engine_process import (
@@ -96,7 +97,7 @@ class Session(BaseApp):
         project, selected = self.overview.project, set(names)
         # Alone, these two names would select the controller instead of a group.
         groups = [group for group in project.groups if group.lower() not in ("local", "localhost")]
-        selector = ",".join(names)
+        selector = ",".join(host_selector(project, name) for name in names)
         for group in ("all", *groups) if len(names) > 1 else ():
             if selected == {host.name for host in project.hosts if group in ("all", *host.groups)}:
                 selector = group

@@ -29,9 +29,10 @@ class Finding(msgspec.Struct, frozen=True):
 
 
 class Report(msgspec.Struct, kw_only=True):
-    """A playbook's contents and validation result."""
+    """A playbook's contents and validation result. ``targets`` is set if it has that key."""
 
     name: str = ""
+    targets: list[str] | None = None
     tasks: list[str] = []
     tags: list[str] = []
     errors: list[Finding] = []
@@ -78,8 +79,10 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
         if prepared is None:
             return Report(errors=findings(errors))
         errors += all_errors(prepared)
+        has_targets = prepared.plans and any(file.targets for file in prepared.playbook.files)
         return Report(
             name=prepared.playbook.name,
+            targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             tasks=[task.name for task in prepared.playbook.tasks],
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),
             errors=findings(errors),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -23,6 +23,10 @@ from preflight.project.templating.scope import REFERENCE
 from preflight.project.variables import merge_into, parse_override
 from preflight.system.paths import resolve_path
 
+HOST_PREFIX = "host:"
+"""Marks a name in a selector as that of a host rather than a group."""
+
+_CONTROLLER = HOST_PREFIX + LOCALHOST.name
 _LOCAL_NAMES = ("local", "localhost")
 _NOT_BARE_ADDRESS = re.compile(r"@|//|^[^:]*:[0-9]+$|\]:")  # does not match a bare IPv6 address
 _BAD_NAME = re.compile(r"[/\x00-\x1f\x7f,]|^\s|\s$|^$")
@@ -119,7 +123,7 @@ def _read_project(folder: Path, source: Source) -> Project:
         has_inventory=config.inventory is not msgspec.UNSET,
         settings=config.settings,
         secrets=config.secrets or SecretsConfig(),
-        warnings=table.warnings if table else [],
+        warnings=[*(table.warnings if table else ()), *_ambiguous_names(entries, inventory.groups)],
     )
 
 
@@ -157,27 +161,40 @@ def no_inventory_message(project: Project) -> str:
     )
 
 
-def select(project: Project, selectors: Sequence[str]) -> list[Host]:
-    """Return the targets that ``-t`` selects, in order and without duplicates; by default all.
-
-    A selector is a comma-separated list of groups, targets and ``all``. ``local`` or ``localhost``
-    alone selects the controller, which is also the default without an inventory.
-    """
+def split_selectors(selectors: Sequence[str]) -> list[str]:
+    """Return the names in the values of ``-t``. Raises :class:`ConfigError` if all are empty."""
     names = [name.strip() for text in selectors for name in text.split(",") if name.strip()]
     if selectors and not names:  # an empty shell variable must not select every machine
         raise ConfigError("-t is empty: to select all targets, omit it or pass -t all")
+    return names
+
+
+def host_selector(project: Project, name: str) -> str:
+    """Return the selector for exactly one host, even if a group has the same name."""
+    is_controller = project.has_inventory and name == LOCALHOST.name
+    return HOST_PREFIX + name if is_controller or name == "all" or name in project.groups else name
+
+
+def select(project: Project, selectors: Sequence[str], *, allow_empty: bool = False) -> list[Host]:
+    """Return the targets that ``-t`` selects, in order and without duplicates; by default all.
+
+    A selector is a comma-separated list of groups, targets and ``all``. ``local`` or ``localhost``
+    alone selects the controller, which is also the default without an inventory. A group wins
+    over a host of its name, which ``host:NAME`` selects. ``allow_empty`` accepts empty groups.
+    """
+    names = split_selectors(selectors)
     if names and all(name.lower() in _LOCAL_NAMES for name in names):
         declared = [host for host in project.hosts if host.name in names]
         return declared or [LOCALHOST]
     if not project.has_inventory:
-        if names:
+        if names := [name for name in names if name not in ("all", _CONTROLLER)]:
             raise ConfigError(f"unknown target {names[0]!r}: {no_inventory_message(project)}")
         return [LOCALHOST]
     chosen: dict[str, Host] = {}
     problems: list[Problem] = []
     for name in names or ["all"]:
         hosts = _matching_hosts(project, name)
-        if not hosts:
+        if not hosts and not (allow_empty and (name == "all" or name in project.groups)):
             problems.append(Problem(_no_match_message(project, name)))
         chosen.update({host.name: host for host in hosts if host.name not in chosen})
     if problems:
@@ -190,7 +207,10 @@ def _matching_hosts(project: Project, name: str) -> list[Host]:
         return project.hosts
     if name in project.groups:
         return [host for host in project.hosts if name in host.groups]
-    return [host for host in project.hosts if host.name == name]
+    for candidate in (name, name.removeprefix(HOST_PREFIX)):
+        if hosts := [host for host in project.hosts if host.name == candidate]:
+            return hosts
+    return [LOCALHOST] if name == _CONTROLLER else []
 
 
 def _no_match_message(project: Project, name: str) -> str:
@@ -247,8 +267,6 @@ def _host_problems(entries: _Entries, groups: Collection[str]) -> list[Problem]:
         elif _NOT_BARE_ADDRESS.search(host.address.removeprefix(REFERENCE)):
             hint = "set 'username' and 'port' separately"
             report(index, f"{host.address!r} is not a plain address: {hint}", "address")
-        if host.name in groups or host.name == "all":
-            report(index, f"{host.name!r} is also a group name: rename one", "name")
         if host.name in seen:
             location = entries.location(seen[host.name])
             message = f"target {host.name!r} is already defined at {location}: rename one"
@@ -260,6 +278,17 @@ def _host_problems(entries: _Entries, groups: Collection[str]) -> list[Problem]:
                 message = f"the group {group!r} of {host.name!r} is not defined{hint}"
                 report(index, message, "groups", position)
     return problems
+
+
+def _ambiguous_names(entries: _Entries, groups: Collection[str]) -> Iterator[Problem]:
+    """Warn about each host whose name selects other hosts, as that of a group."""
+    for index, host in enumerate(entries.all):
+        if host.name == "all" or host.name in groups:
+            members = [other for other in entries.all if host.name in ("all", *other.groups)]
+            if members != [host]:
+                hint = f"rename one, or select the host with -t {HOST_PREFIX}{host.name}"
+                message = f"{host.name!r} is also a group, which -t {host.name} selects: {hint}"
+                yield entries.problem(index, Violation(("name",), message))
 
 
 def merge_vars(

@@ -60,7 +60,7 @@ KEYWORD_HINTS = by_name(
         ),
         "gather_facts": "facts are gathered automatically, such as facts.os.family",
         "handlers notify": "use 'on_change' to run a task after others have changed",
-        "hosts": "choose targets with -t; preflight.yml lists them",
+        "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
         "loop_control": "'loop_var' names the item, and 'index' is its position",
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",

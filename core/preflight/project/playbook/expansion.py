@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import reduce
 from typing import cast
 
 import msgspec
@@ -62,10 +63,11 @@ class Expansion:
                 raise ConfigError([step.problem(f"expands to more than {_MAX_TASKS} tasks")])
             is_valid = (step.source.file, *map(str, step.path)) not in self._invalid
             all_needs = [*needs, *spec.depends_on]
+            inherited = reduce(merge_become, step.file_become, become)
             if is_valid and step.uses:
-                self._add_action(step._replace(spec=spec), become, all_needs)
+                self._add_action(step._replace(spec=spec), inherited, all_needs)
             elif is_valid:
-                merged = merge_become(become, step.become)
+                merged = merge_become(inherited, step.become)
                 self._tasks.append(replace(spec, depends_on=all_needs, become=merged))
             self._spans[spec.key] = (start, len(self._tasks))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import reduce
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -15,8 +16,14 @@ from preflight.project.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.ansible import foreign_keys
 from preflight.project.playbook.expansion import ActionFile, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
-from preflight.project.playbook.model import Builtins, Playbook, TaskSpec
-from preflight.project.playbook.raw import RawAction, RawPlaybook, file_violations, merge_become
+from preflight.project.playbook.model import Builtins, Playbook, PlaybookFile, TaskSpec
+from preflight.project.playbook.raw import (
+    RawAction,
+    RawPlaybook,
+    file_violations,
+    merge_become,
+    split_names,
+)
 from preflight.project.playbook.result_links import link_results
 from preflight.project.playbook.steps import Step, StepReader
 from preflight.project.playbook.task_keys import task_keys
@@ -69,10 +76,11 @@ class _Loader:
         self._action_stack: list[str] = []
         self._import_stack: dict[str, str] = {}
         self._is_partial = False
-        self._imported: set[str] = set()
+        self._files: dict[str, PlaybookFile] = {}  # by real path
         self._vars: dict[str, object] = {}
         self._plugins: dict[str, object] = {}
-        self._become: dict[str, object] | None = None
+        self._targeted_plugins: dict[str, object] = {}  # set by imports with targets
+        self._become: list[object] = []  # in increasing precedence
 
     def playbook(self, path: Path) -> Playbook:
         source = read_source(path)
@@ -91,7 +99,8 @@ class _Loader:
             raise ConfigError(self.problems)
         tasks: list[TaskSpec] = []
         try:
-            tasks = Expansion(self._actions, self.problems).expand(steps, self._become)
+            become = reduce(merge_become, self._become, None)
+            tasks = Expansion(self._actions, self.problems).expand(steps, become)
         except ConfigError as exc:
             self.problems += exc.problems
         return Playbook(
@@ -105,6 +114,7 @@ class _Loader:
             plugins={
                 name: as_dict(as_dict(entry).get("config")) for name, entry in self._plugins.items()
             },
+            files=list(self._files.values()),
         )
 
     def action(self, ref: str) -> object:
@@ -117,7 +127,7 @@ class _Loader:
     def _load_file(self, source: Source) -> list[Step]:
         """Return a playbook's steps after those of its imports, and merge its variables last."""
         real_path = os.path.realpath(source.file)
-        self._imported.add(real_path)
+        become_start = len(self._become)
         self._import_stack[real_path] = source.file
         reader = StepReader(source, self._builtins)
         reader.report(
@@ -139,12 +149,26 @@ class _Loader:
             (("defaults", "become"), defaults.get("become")),
             (("become",), document.get("become")),
         ):
-            self._become = merge_become(self._become, reader.become(path, become))
+            self._become.append(reader.become(path, become))
+        targets = _read_targets(reader, document)
+        self._files[real_path] = PlaybookFile(
+            path=Path(source.file),
+            targets=targets,
+            line=source.position(("targets",), key=True)[0] if targets else 0,
+            vars=as_dict(document.get("vars")),
+        )
         reader.check_templates(("vars",), document.get("vars"))
         reader.reject_templates(("name",), document.get("name"))
         merge_into(self._vars, as_dict(document.get("vars")))
         merge_into(self._plugins, as_dict(document.get("plugins")))
         steps += reader.steps(document.get("tasks"))
+        if targets and self._import_stack:  # its settings are not meant for the other targets
+            own, self._become = self._become[become_start:], self._become[:become_start]
+            steps = [step._replace(file_become=(*own, *step.file_become)) for step in steps]
+            for name, entry in as_dict(document.get("plugins")).items():
+                if self._targeted_plugins.setdefault(name, entry) != entry:
+                    message = "another import has other settings, and all targets share them"
+                    reader.add_error(("plugins", name), f"{message}: use the same, with variables")
         self.problems += reader.problems
         return steps
 
@@ -165,14 +189,15 @@ class _Loader:
         if message:
             self.problems.append(source.problem(message, ("import", index)))
             self._is_partial = True
-        if message or real in self._imported:
             return []
         try:
-            return self._load_file(read_source(path))
+            steps = [] if real in self._files else self._load_file(read_source(path))
         except ConfigError as exc:
             self.problems += exc.problems
             self._is_partial = True
             return []
+        self._files[real].importers.append(Path(source.file))
+        return steps
 
     def _sort_steps(self, steps: Sequence[Step]) -> list[Step]:
         """Assign keys to sibling steps, resolve their references and sort them for execution."""
@@ -280,6 +305,16 @@ class _Loader:
             if declaration.required and declaration.default is None and not is_given:
                 message = f"{step.uses} requires the input {name!r}: add it under 'with'"
                 self.problems.append(step.problem(message))
+
+
+def _read_targets(reader: StepReader, document: Mapping[str, object]) -> list[str]:
+    value = document.get("targets")
+    names = split_names(value)
+    reader.reject_templates(("targets",), value)
+    # Like an empty -t, a list that was emptied must not select every machine.
+    if isinstance(value, str | list) and not (names and all(map(split_names, names))):
+        reader.add_error(("targets",), "is empty: name groups or hosts, or write 'targets: all'")
+    return [name for name in names if split_names(name) and "{{" not in name]
 
 
 def _empty_reason(document: object) -> str:

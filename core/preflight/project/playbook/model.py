@@ -165,6 +165,11 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         return action_chain(self.action)
 
     @property
+    def playbook_file(self) -> Path:
+        """The playbook file that contains the task, or the call of its outermost action."""
+        return [self, *self.actions][-1].file
+
+    @property
     def tolerates_failure(self) -> bool:
         """Whether the task or an enclosing action has ``ignore_errors``."""
         return self.ignore_errors or any(action.ignore_errors for action in self.actions)
@@ -218,11 +223,30 @@ def actions_of(tasks: Iterable[TaskSpec]) -> list[Action]:
     return list(by_key.values())
 
 
+class PlaybookFile(msgspec.Struct, frozen=True, kw_only=True):
+    """A playbook or one of its imports, with its own ``targets`` and ``vars``.
+
+    ``line`` is that of ``targets``. ``importers`` are the paths of the files that import it.
+    """
+
+    path: Path
+    targets: list[str] = []
+    line: int = 0
+    vars: dict[str, object] = {}
+    importers: list[Path] = []
+
+    def problem(self, message: str) -> Problem:
+        """Return a problem located at the file's ``targets``."""
+        return Problem(message, file=str(self.path), line=self.line, pointer="/targets")
+
+
 class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     """A playbook with imports and actions expanded, and ``tasks`` in execution order.
 
     ``path`` is not resolved. ``empty_reason`` explains an empty task list. ``is_partial`` means
-    that an import could not be read, so variables and tasks may be missing.
+    that an import could not be read, so variables and tasks may be missing. ``files`` lists
+    each import before its importers, and ends with the playbook itself; a bundle has none. ``vars``
+    and ``tasks`` are those of all files, whatever their ``targets``.
     """
 
     name: str
@@ -233,3 +257,4 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     is_partial: bool = False
     description: str = ""
     plugins: dict[str, dict[str, object]] = {}
+    files: list[PlaybookFile] = []

@@ -8,7 +8,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from preflight.project.nested import as_dict
+from preflight.project.nested import as_dict, as_list
 from preflight.project.parsing.suggest import nearest, synonym_in
 from preflight.project.playbook.ansible import KEYWORD_HINTS, by_name, module_hint
 from preflight.project.playbook.model import Builtins, ModuleSyntax
@@ -20,13 +20,16 @@ _KEY_HINTS = KEYWORD_HINTS | {
     "facts": "define custom facts in preflight.yml",
     "inputs": "only actions have inputs: create actions/NAME/action.yml and call it with 'uses'",
     "inventory": "it belongs in preflight.yml",
+    "targets": "only a playbook has targets: set them above 'tasks', or use 'when'",
     "vars": "tasks have no variables: define them above 'tasks'",
 }
 _ACTION_KEY_HINTS = _KEY_HINTS | {
     "import": "only playbooks can import; call another action with 'uses'",
     "vars": "actions have no variables: declare 'inputs' with a 'default'",
 }
-_When = Annotated[str, Meta(description="one condition (join several with 'and')")]
+_Condition = Annotated[str, Meta(description="a condition")]
+Conditions = _Condition | bool | list[_Condition | bool] | None
+"""One condition, or a list in which all must hold."""
 _LoopVar = Annotated[
     str,
     Meta(
@@ -60,6 +63,7 @@ class RawPlaybook(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
 
     name: str = ""
     description: str = ""
+    targets: list[str] | str = []
     defaults: _Defaults = _Defaults()
     become: bool | dict[str, object] | None = None
     vars: dict[str, object] | None = None
@@ -89,10 +93,10 @@ class RawTask(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     params: dict[str, object] = {}
     uses: str = ""
     arguments: dict[str, object] = msgspec.field(name="with", default_factory=dict[str, object])
-    when: _When | bool | None = None
-    depends_on: list[str] = []
-    on_change: list[str] = []
-    tags: list[str] = []
+    when: Conditions = None
+    depends_on: list[str] | str = []
+    on_change: list[str] | str = []
+    tags: list[str] | str = []
     ignore_errors: bool = False
     become: bool | dict[str, object] | None = None
     timeout: Duration | None = None
@@ -104,12 +108,19 @@ class RawTask(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     background: bool = False
     throttle: _Throttle = 0
     register: _ResultName | None = None
-    changed_when: _When | bool | None = None
-    failed_when: _When | bool | None = None
+    changed_when: Conditions = None
+    failed_when: Conditions = None
     read_only: bool = False
 
 
 TASK_KEYS = frozenset(RawTask.__struct_encode_fields__)
+
+
+def split_names(value: object) -> list[str]:
+    """Return the names in a list, or in a string that separates them with commas."""
+    if isinstance(value, str):
+        return [name.strip() for name in value.split(",") if name.strip()]
+    return [name for name in as_list(value) if isinstance(name, str)]
 
 
 def file_violations(document: object, kind: type, builtins: Builtins) -> list[Violation]:
@@ -131,7 +142,7 @@ def task_violations(
     # A condition that was commented out must not make the task run everywhere.
     needs_value = ("when", "for_each", "register", "changed_when", "failed_when")
     for key in needs_value:
-        if key in fields and fields[key] is None:
+        if key in fields and (fields[key] is None or (key != "for_each" and fields[key] == [])):
             errors.append(Violation((key,), "is empty: set a value, or remove the key"))
     hints = _module_hints(errors, builtins) | _KEY_HINTS
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))

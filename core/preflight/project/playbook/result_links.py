@@ -39,4 +39,12 @@ def _names_read(task: TaskSpec, playbook: Playbook) -> set[str] | None:
         if template is None:
             return None
         texts.append(Text(template[1], task.item_names, file=True))
-    return mentioned_names(playbook.vars, texts)
+    names: set[str] = set()
+    # With targets, a definition that another file overrides still counts on some hosts.
+    has_targets = any(file.targets for file in playbook.files[:-1])
+    layers = [file.vars for file in playbook.files] if has_targets else []
+    for layer in (playbook.vars, *layers):
+        if (found := mentioned_names(playbook.vars | layer, texts)) is None:
+            return None
+        names |= found
+    return names

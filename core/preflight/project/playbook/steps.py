@@ -17,9 +17,11 @@ from preflight.project.playbook.model import COMMAND_MODULES, Builtins, TaskSpec
 from preflight.project.playbook.raw import (
     TASK_KEYS,
     BecomeFields,
+    Conditions,
     RawTask,
     is_mistyped_module,
     param_violations,
+    split_names,
     task_violations,
 )
 from preflight.project.schema import Violation, convert, violations
@@ -28,6 +30,7 @@ from preflight.project.templating.template import check_template
 
 _TEMPLATE = "content_template"  # in Preflight 1.0, the template text rather than a file name
 _NOT_A_PATH = re.compile(r"[\n=\"'<>|*?]|..:|^[^./\\]*\s[^./\\]*$")  # ignoring placeholders
+_BOOLEAN_WORDS = ("yes", "no", "on", "off")  # inside an expression they would be variables
 _COMMAND_KEYS = ("changed_when", "failed_when", "read_only")
 _MODULE_ONLY_KEYS = (
     *("timeout", "retries", "for_each", "loop_var", "concurrency", "barrier"),
@@ -39,6 +42,7 @@ class Step(NamedTuple):
     """A task before expansion: ``spec`` has no key yet, and its references are unresolved.
 
     A step that ``uses`` an action has no module. ``path`` locates it in ``source``.
+    ``file_become`` holds the ``become`` values of the imports with ``targets`` that contain it.
     """
 
     spec: TaskSpec
@@ -47,6 +51,7 @@ class Step(NamedTuple):
     arguments: dict[str, object]
     source: Source
     path: KeyPath
+    file_become: tuple[object, ...] = ()
 
     def problem(self, message: str, *path: str | int, key: bool = False) -> Problem:
         """Return a problem located at ``path``, relative to the task."""
@@ -135,10 +140,10 @@ class StepReader:
             module=module,
             params=as_dict(params),
             id=as_str(fields.get("id")),
-            when=parsed.when,
-            depends_on=parsed.depends_on,
-            on_change=parsed.on_change,
-            tags=parsed.tags,
+            when=_join_conditions(parsed.when),
+            depends_on=_references(parsed.depends_on),
+            on_change=_references(parsed.on_change),
+            tags=split_names(parsed.tags),
             ignore_errors=parsed.ignore_errors,
             timeout=parse_duration(parsed.timeout) if parsed.timeout else None,
             retries=parsed.retries,
@@ -149,8 +154,8 @@ class StepReader:
             background=parsed.background,
             throttle=parsed.throttle,
             register=parsed.register or "",
-            changed_when=parsed.changed_when,
-            failed_when=parsed.failed_when,
+            changed_when=_join_conditions(parsed.changed_when),
+            failed_when=_join_conditions(parsed.failed_when),
             read_only=parsed.read_only or (builtin is not None and builtin.read_only),
             file=Path(self._source.file),
             line=self._source.position(base)[0],
@@ -201,8 +206,18 @@ class StepReader:
         self.reject_templates((*base, "tags"), fields.get("tags"))
         self.reject_templates((*base, "uses"), fields.get("uses"))
         self.check_templates((*base, "for_each"), fields.get("for_each"))
-        if isinstance(when := fields.get("when"), str):
-            self.add_error((*base, "when"), check_template(when, condition=True, names=names))
+        self._check_conditions((*base, "when"), fields.get("when"), names)
+
+    def _check_conditions(self, path: KeyPath, value: object, names: tuple[str, ...]) -> None:
+        known = len(self.problems)
+        texts = [entry for entry in texts_with_paths(path, value) if not _is_map(value)]
+        for text_path, text in texts:
+            self.add_error(text_path, check_template(text, condition=True, names=names))
+        if len(texts) > 1 and len(self.problems) == known:
+            joined = str(_join_conditions([text for _, text in texts]))
+            if check_template(joined, condition=True, names=names):
+                hint = "write all of them in Jinja's syntax, with 'and', 'or' and 'not'"
+                self.add_error(path, f"these conditions cannot be combined: {hint}")
 
     def _check_result_keys(self, base: KeyPath, fields: dict[str, object], spec: TaskSpec) -> None:
         for key in (key for key in _COMMAND_KEYS if key in fields):
@@ -215,9 +230,8 @@ class StepReader:
                 )
             elif key == "changed_when" and spec.read_only:
                 message = "a read_only task never changes anything: remove one of the two keys"
-            elif isinstance(value, str):
-                names = (*spec.item_names, spec.result_name)
-                message = check_template(value, condition=True, names=names)
+            elif key != "read_only":
+                self._check_conditions((*base, key), value, (*spec.item_names, spec.result_name))
             self.add_error((*base, key), message)
         if spec.result_name in spec.item_names:
             message = f"{spec.loop_var!r} also names the task's result: choose another name"
@@ -258,6 +272,24 @@ class StepReader:
         if not is_inline or "content" in params:
             return params
         return {"content" if name == _TEMPLATE else name: value for name, value in params.items()}
+
+
+def _references(value: list[str] | str) -> list[str]:
+    return [value] if isinstance(value, str) else value  # a task's name may contain a comma
+
+
+def _join_conditions(value: Conditions) -> str | bool | None:
+    """Turn a list of conditions into one that evaluates them in order until one is false."""
+    if not isinstance(value, list):
+        return value
+    return value[0] if len(value) == 1 else " and ".join(map(_operand, value))
+
+
+def _operand(condition: str | bool) -> str:
+    text = condition.strip() if isinstance(condition, str) else str(condition).lower()
+    if text.startswith("{{"):
+        return f"({text[2:-2].strip()})"
+    return repr(text) if text.lower() in _BOOLEAN_WORDS else f"({text})"
 
 
 def _unquote_boolean(value: object) -> object:

@@ -8,7 +8,13 @@ import pytest
 
 from preflight.errors import ConfigError
 from preflight.project.inventory.hosts import LOCALHOST, Host, Jump
-from preflight.project.inventory.loader import Project, find_project, merge_vars, select
+from preflight.project.inventory.loader import (
+    Project,
+    find_project,
+    host_selector,
+    merge_vars,
+    select,
+)
 from preflight.project.settings import SecretFile, SecretsConfig
 
 CONFIG = """\
@@ -374,10 +380,18 @@ def test_conflicting_names_and_groups_are_reported(tmp_path: Path) -> None:
             - {name: a/b}
             - {name: a, groups: [wbe]}
             - {name: a}
-            - {name: web}
         """,
     )
     assert "4:14: at /inventory/hosts/0/name: 'a/b' must be a name without '/'" in message
     assert "group 'wbe' of 'a' is not defined; did you mean 'web'?" in message
     assert "target 'a' is already defined at line 5" in message
-    assert "'web' is also a group name" in message
+
+
+def test_a_group_wins_over_a_host_of_its_name(tmp_path: Path) -> None:
+    hosts = "[{name: lobby, groups: [lobby]}, {name: b, groups: [%s]}]"
+    text = f"inventory: {{groups: {{lobby: , other: }}, hosts: {hosts}}}"
+    assert project(tmp_path, text % "other").warnings == []
+    loaded = project(tmp_path, text % "lobby")
+    assert names(select(loaded, ["lobby"])) == ["lobby", "b"]
+    assert names(select(loaded, [host_selector(loaded, "lobby")])) == ["lobby"]
+    assert "select the host with -t host:lobby" in str(loaded.warnings[0])

@@ -141,7 +141,7 @@ def test_template_in_a_literal_field_is_rejected(tmp_path: Path) -> None:
         ("{run: {cmd: x, count: 007}}", "write 7, without quotes"),
         ("{run: {cmd: x, loud: true, count: 1}}", "loud and count can't both be given"),
         ("{run: {cmd: x}, timeout: 5}", "must be a duration such as 90s"),
-        ("{run: {cmd: x}, tags: web}", "write [web]"),
+        ("{run: {cmd: x}, tags: {a: b}}", "must be a list or a string"),
         ("{run: {cmd: x}, for_each: a b}", "must be a template that yields a list"),
         ("{run: {cmd: x}, ignore_errors: '{{ vars.x }}'}", "templates are not allowed here"),
         (
@@ -151,7 +151,11 @@ def test_template_in_a_literal_field_is_rejected(tmp_path: Path) -> None:
         ("{run: {cmd: x}, become: {usr: x}}", "unknown key 'usr'; did you mean 'user'?"),
         ("{run: {cmd: x}, when: }", "/when: is empty: set a value, or remove the key"),
         ("{run: {cmd: x}, for_each: }", "/for_each: is empty: set a value"),
-        ("{run: {cmd: x}, when: [a]}", "must be one condition (join several with 'and')"),
+        ("{run: {cmd: x}, when: []}", "/when: is empty: set a value"),
+        ("{run: {cmd: x}, when: [a, 'b +']}", "/when/1: b +: "),
+        ("{run: {cmd: x}, when: [a, [b]]}", "/when/1: must be a condition"),
+        ("{run: {cmd: x}, when: ['a && b', c is defined]}", "cannot be combined"),
+        ("{run: {cmd: x}, targets: a}", "only a playbook has targets"),
         ("5", "must be a map, got 5"),
         ("{run: {cmd: '{{ vars.x + }}'}}", "unexpected"),
     ],
@@ -260,8 +264,8 @@ def test_foreign_loop_key_is_reported_once(tmp_path: Path) -> None:
 
 def test_keys_of_other_tools_get_hints(tmp_path: Path) -> None:
     assert problems(tmp_path, "hosts: all\ntasks: [{run: {cmd: x}, roles: a}]") == [
-        "play.yml:1:1: at /hosts: unknown key 'hosts': choose targets with -t; "
-        "preflight.yml lists them",
+        "play.yml:1:1: at /hosts: unknown key 'hosts': write 'targets' above 'tasks'; "
+        "preflight.yml lists the groups and hosts",
         "play.yml:2:25: at /tasks/0/roles: unknown key 'roles': "
         "call an action with 'uses' in a task",
     ]

@@ -1,0 +1,129 @@
+"""Apply the ``targets`` of a playbook and its imports: which hosts run, and what each one gets."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from preflight.errors import ConfigError, Problem
+from preflight.project.inventory.hosts import LOCALHOST, Host
+from preflight.project.inventory.loader import Project, select, split_selectors
+from preflight.project.playbook.model import Playbook, PlaybookFile, TaskSpec
+from preflight.project.variables import merge_into
+
+_PATTERN = re.compile(r"[*?]|^[!&~]|:")
+
+
+class Share(NamedTuple):
+    """The tasks and playbook variables of one host."""
+
+    tasks: list[TaskSpec]
+    vars: dict[str, object]
+
+
+class PlaybookTargets:
+    """Resolves ``targets`` in a project. ``problems`` lists the names that it does not know.
+
+    A file applies to a host if its ``targets`` include it, and so do those of all files in one of
+    the chains of imports that lead to it. A file without the key includes every host.
+    """
+
+    def __init__(self, playbook: Playbook, project: Project) -> None:
+        self.problems: list[Problem] = []
+        self._playbook = playbook
+        self._project = project
+        self._named = {file.path: self._resolve(file) for file in playbook.files if file.targets}
+        self._shares: dict[tuple[tuple[Path, bool], ...], Share] = {}
+        # A file that names the controller must not bring it the tasks meant for the inventory.
+        self._adds_controller = project.has_inventory and any(
+            hosts.get(LOCALHOST.name) is LOCALHOST for hosts in self._named.values()
+        )
+
+    def select(self, selectors: Sequence[str]) -> list[Host]:
+        """Return the playbook's hosts, narrowed by ``-t``. Raises :class:`ConfigError`."""
+        if not self._named:
+            return select(self._project, selectors)
+        if self.problems:
+            raise ConfigError(self.problems)
+        hosts = self._hosts()
+        location = next(file for file in reversed(self._playbook.files) if file.targets)
+        if not hosts:
+            message = "no host is among these targets: add one to the inventory or its group"
+            raise ConfigError([location.problem(message)])
+        names = split_selectors(selectors)
+        if not names or "all" in names:
+            select(self._project, names, allow_empty=True)  # reports unknown names
+            return list(hosts.values())
+        if chosen := [host for host in select(self._project, names) if host.name in hosts]:
+            return chosen
+        message = f"-t {','.join(names)} matches none of the playbook's targets"
+        raise ConfigError([location.problem(f"{message}: -t can only narrow them")])
+
+    def warnings(self, selectors: Sequence[str]) -> Iterator[Problem]:
+        """Warn about names in ``-t`` and imports that have no effect because of ``targets``."""
+        if not self._named or self.problems:
+            return
+        hosts = self._hosts()
+        for name in split_selectors(selectors):
+            if name != "all" and hosts.keys().isdisjoint(self._matching(name)):
+                message = f"-t {name} is left out: it is not among the playbook's targets"
+                yield Problem(message, file=str(self._playbook.path))
+        reached = {path for host in hosts.values() for path in self._files_of(host)}
+        for file in self._playbook.files:
+            if self._named.get(file.path) and file.path not in reached:
+                message = "this import has no effect: the importing playbook has other targets"
+                yield file.problem(message)
+
+    def share(self, host: Host) -> Share:
+        """Return a host's tasks and variables. Hosts with the same files get the same objects."""
+        playbook = self._playbook
+        if not self._named:
+            return Share(playbook.tasks, playbook.vars)
+        files = self._files_of(host)
+        key = tuple(files.items())
+        if key not in self._shares:
+            variables: dict[str, object] = {}
+            for file in playbook.files:
+                merge_into(variables, file.vars if file.path in files else {})
+            tasks = [task for task in playbook.tasks if files.get(task.playbook_file)]
+            self._shares[key] = Share(tasks, variables)
+        return self._shares[key]
+
+    def _hosts(self) -> dict[str, Host]:
+        """Return the hosts that the playbook is for, by name."""
+        root = self._playbook.files[-1]
+        if root.targets:
+            return self._named[root.path]
+        candidates = list(self._project.hosts) if self._project.has_inventory else [LOCALHOST]
+        candidates += [LOCALHOST] if self._adds_controller else []
+        is_empty = not self._playbook.tasks
+        return {host.name: host for host in candidates if is_empty or self.share(host).tasks}
+
+    def _files_of(self, host: Host) -> dict[Path, bool]:
+        """Map the files that apply to a host to whether it gets their tasks, or only variables."""
+        gets_all = not (self._adds_controller and host is LOCALHOST)
+        files: dict[Path, bool] = {}
+        for file in reversed(self._playbook.files):  # importers first
+            inherited = [files[path] for path in file.importers if path in files]
+            if file.importers and not inherited:
+                continue
+            if not file.targets:
+                files[file.path] = gets_all or any(inherited)
+            elif host.name in self._named[file.path]:
+                files[file.path] = True
+        return files
+
+    def _resolve(self, file: PlaybookFile) -> dict[str, Host]:
+        hosts: dict[str, Host] = {}
+        for name in file.targets:
+            try:
+                hosts |= self._matching(name)
+            except ConfigError as exc:
+                hint = "; patterns are not supported" if _PATTERN.search(name) else ""
+                self.problems += [file.problem(f"{item.message}{hint}") for item in exc.problems]
+        return hosts
+
+    def _matching(self, name: str) -> dict[str, Host]:
+        return {host.name: host for host in select(self._project, [name], allow_empty=True)}
