@@ -20,6 +20,7 @@ _DEFAULT_HINT = "\nWithout a command it opens the home screen of this folder's p
 _PREFERRED_FLAGS = {
     "apply": "--bundle",
     "check": "--bundle",
+    "doctor": "--modules",
     "stage": "--engine-wheels",
     "plugin new": "--dir",
 }

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import TypeAlias, cast
 
 import yaml
-from yaml.composer import ComposerError
 from yaml.reader import ReaderError
 
 from preflight.errors import ConfigError, Problem
@@ -24,6 +23,7 @@ from preflight.project.parsing.syntax import (
     MAX_DEPTH,
     TOO_DEEP,
     control_character_problem,
+    second_document_problem,
     syntax_problem,
 )
 from preflight.project.parsing.text_file import (
@@ -180,7 +180,7 @@ def read_text(path: Path) -> str:
 def parse_source(file: str, text: str) -> Source:
     """Parse YAML text; ``file`` is the name used in error messages."""
     try:
-        root = _compose(text)
+        root = _compose(file, text)
     except yaml.MarkedYAMLError as exc:
         raise ConfigError([syntax_problem(file, text, exc)]) from exc
     except ReaderError as exc:
@@ -204,14 +204,14 @@ def parse_source(file: str, text: str) -> Source:
     return Source(file, data, root, text)
 
 
-def _compose(text: str) -> yaml.Node | None:
+def _compose(file: str, text: str) -> yaml.Node | None:
     """Return the only document that has content, so that a trailing ``---`` does no harm."""
     root: yaml.Node | None = None
     for node in cast("Iterator[yaml.Node]", yaml.compose_all(text, Loader=_LOADER)):  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
         if node.tag == PLAIN and not node.value:
             continue
         if root is not None:
-            raise ComposerError(problem="expected a single document", problem_mark=node.start_mark)
+            raise ConfigError([second_document_problem(file, text, node.start_mark.line)])
         root = node
     return root
 

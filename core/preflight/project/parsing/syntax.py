@@ -26,11 +26,6 @@ _HINTS: tuple[tuple[str, str, str], ...] = (
     ("mapping values are not allowed", r"", "a value that contains ': ' must be in quotes"),
     ("unknown escape", r"", BACKSLASH_HINT),
     ("expected hexdecimal", r"", BACKSLASH_HINT),
-    (
-        "expected a single document",
-        r"",
-        "a file holds only one document: remove the --- above",
-    ),
     ("did not find expected key", r"", "check the indentation and the quotes here"),
     ("expected '-' indicator", r"", "indent this line like the other list items"),
 )
@@ -91,6 +86,14 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
     return Problem(
         f"invalid YAML: {message}", file=file, line=mark.line + 1, column=mark.column + 1
     )
+
+
+def second_document_problem(file: str, text: str, start_line: int) -> Problem:
+    """Return a problem located at the ``---`` of the document whose content has this line index."""
+    lines = text.splitlines()[: start_line + 1]
+    line = max((n for n, line in enumerate(lines, 1) if line.startswith("---")), default=1)
+    message = "invalid YAML: only one document per file is allowed: remove the ---"
+    return Problem(message, file=file, line=line, column=1)
 
 
 def unfinished_merge(file: str, text: str) -> Problem | None:

@@ -216,5 +216,5 @@ def test_empty_documents_are_ignored(text: str) -> None:
 
 
 def test_a_second_document_is_never_dropped() -> None:
-    with pytest.raises(ConfigError, match=r"f:4:1: .* only one document"):
+    with pytest.raises(ConfigError, match=r"f:3:1: .* only one document"):
         parse_source("f", "a: 1\n---\n---\nb: 2\n")

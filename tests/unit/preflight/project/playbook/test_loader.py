@@ -152,7 +152,7 @@ def test_template_in_a_literal_field_is_rejected(tmp_path: Path) -> None:
         ("{run: {cmd: x}, when: }", "/when: is empty: set a value, or remove the key"),
         ("{run: {cmd: x}, for_each: }", "/for_each: is empty: set a value"),
         ("{run: {cmd: x}, when: []}", "/when: is empty: set a value"),
-        ("{run: {cmd: x}, when: [a, 'b +']}", "/when/1: b +: "),
+        ("{run: {cmd: x}, when: [a, 'b +']}", "/when/1: {{ b + }}: unexpected"),
         ("{run: {cmd: x}, when: [a, [b]]}", "/when/1: must be a condition"),
         ("{run: {cmd: x}, when: ['a && b', c is defined]}", "cannot be combined"),
         ("{run: {cmd: x}, targets: a}", "only a playbook has targets"),

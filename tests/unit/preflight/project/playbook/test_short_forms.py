@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.modules import PARAMS
+from preflight.modules import BUILTINS
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.template import Scope, evaluate_condition
 from tests.support.playbooks import load_playbook
@@ -16,7 +16,7 @@ from tests.support.playbooks import load_playbook
 def load(folder: Path, **keys: object) -> TaskSpec:
     tasks = [{"name": "a, b", "shell": {"cmd": "x"}}, {"shell": {"cmd": "x"}, **keys}]
     (folder / "play.yml").write_text(json.dumps({"tasks": tasks}))
-    return load_playbook(folder / "play.yml", builtins=PARAMS, find_action=Path).tasks[1]
+    return load_playbook(folder / "play.yml", builtins=BUILTINS, find_action=Path).tasks[1]
 
 
 def test_single_names(tmp_path: Path) -> None:
