@@ -5,16 +5,18 @@ Jinja's sandbox only blocks private attributes. Here, nothing is reachable unles
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Mapping
+from functools import wraps
 from typing import cast
 
-from jinja2 import Environment, nodes, pass_context
+from jinja2 import Environment, nodes
 from jinja2.exceptions import TemplateError
-from jinja2.runtime import Context, LoopContext, Undefined
+from jinja2.runtime import Context, LoopContext
 from jinja2.sandbox import ImmutableSandboxedEnvironment
 from jinja2.visitor import NodeTransformer
 
 from preflight.project.templating.filters import FILTERS, TESTS
+from preflight.project.templating.limits import bounded, check_parts, check_words, counted, metered
 from preflight.project.templating.values import (
     Missing,
     as_map,
@@ -24,7 +26,6 @@ from preflight.project.templating.values import (
 )
 
 _MAX_GENERATED = 100_000  # characters from one `*`, or numbers from one range()
-LOOP_BUDGET = "_loops_left"
 _MAX_BITS = 4096  # size of an integer
 
 
@@ -36,13 +37,18 @@ _FILTERS = _name_set(
     """
     abs capitalize count d default dictsort first float groupby int items join last length
     list lower map max min reject rejectattr reverse round select selectattr sort string sum
-    title trim truncate unique upper urlencode wordcount
+    title trim truncate unique upper wordcount
     """
 )
+_BY_CHARACTER = _name_set(
+    "groupby join list map max min reject rejectattr select selectattr sort unique urlencode"
+)
+_SELECTING_FILTERS = _name_set("d default first last")  # these create no value
+_BY_WORD = _name_set("title wordcount")
 _TEXT_METHODS = _name_set(
     """
     capitalize count endswith find isalnum isalpha isdigit islower isupper lower lstrip
-    removeprefix removesuffix rsplit rstrip split splitlines startswith strip title upper
+    removeprefix removesuffix rfind rsplit rstrip split splitlines startswith strip title upper
     """
 )
 _LOOP_ATTRIBUTES = _name_set("first index index0 last length nextitem previtem revindex revindex0")
@@ -51,13 +57,14 @@ _METHODS: tuple[tuple[type, frozenset[str]], ...] = (
     (list, frozenset(("count", "index"))),
     (str, _TEXT_METHODS),
     (LoopContext, _LOOP_ATTRIBUTES),
+    (tuple, frozenset(("grouper", "list"))),  # the results of groupby
 )
 
 
 class Dialect(ImmutableSandboxedEnvironment):
     """The environment for playbook values or, with ``blocks``, for template files."""
 
-    intercepted_binops = frozenset(("*", "**", "%", "//", "/"))
+    intercepted_binops = frozenset(("+", "*", "**", "%", "//", "/"))
 
     def __init__(self, *, blocks: bool) -> None:
         # Values only recognize {{ }}, so that a shell's ${#name} and awk's {% stay literal.
@@ -69,6 +76,7 @@ class Dialect(ImmutableSandboxedEnvironment):
             trim_blocks=True,
             lstrip_blocks=True,
             cache_size=0,
+            optimized=False,  # folding constants takes quadratic time
             **delimiters,
         )
         self.globals.clear()
@@ -76,9 +84,35 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters = cast("dict[str, object]", self.filters)
         allowed = {name: filters[name] for name in _FILTERS}
         filters.clear()
-        filters.update(allowed, **FILTERS, bool=truth, string=as_text)
-        filters.update(_truth=truth, _counted=_counted)
-        cast("dict[str, object]", self.tests).update(TESTS, _compare=compare)
+        filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
+        filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
+        tests = cast("dict[str, object]", self.tests)
+        tests.update(TESTS, _compare=compare)
+        for table, names, check in (
+            (filters, _BY_CHARACTER, _check_characters),
+            (filters, _BY_WORD, _check_words),
+            (filters, ("items",), _check_defined),
+            (tests, ("divisibleby", "even", "odd"), _check_not_text),
+        ):
+            for name in names:
+                table[name] = _checking(cast("Callable[..., object]", table[name]), check)
+
+    def call(
+        self, context: Context, function: object, /, *args: object, **kwargs: object
+    ) -> object:
+        """Call a function or a method, unless it would split a text into too many parts."""
+        text = getattr(function, "__self__", None) if not isinstance(function, Missing) else None
+        if isinstance(text, str) and getattr(function, "__name__", "") in (
+            "split",
+            "rsplit",
+            "splitlines",
+        ):
+            separator = args[0] if args else kwargs.get("sep")
+            if isinstance(separator, str):
+                check_parts(text.count(separator))
+            else:
+                check_words(text)
+        return super().call(context, function, *args, **kwargs)
 
     def getattr(self, obj: object, attribute: str) -> object:
         """Look up a map key or an allowed method. Other attributes are undefined."""
@@ -88,7 +122,7 @@ class Dialect(ImmutableSandboxedEnvironment):
         if fields is not None and attribute in fields:
             return fields[attribute]
         for kind, names in _METHODS:
-            if isinstance(obj, kind) and attribute in names:
+            if isinstance(obj, kind) and attribute in names and hasattr(obj, attribute):
                 return cast("object", getattr(obj, attribute))
         return _missing(obj, attribute)
 
@@ -98,10 +132,12 @@ class Dialect(ImmutableSandboxedEnvironment):
             return obj.child(argument)
         fields = as_map(obj)
         if fields is not None:
-            if isinstance(argument, str) and argument in fields:
-                return fields[argument]
+            if isinstance(argument, str | int) and argument in fields:
+                return fields[cast("str", argument)]
             return _missing(fields, argument)
-        if isinstance(obj, list | tuple | str) and isinstance(argument, int | slice):
+        if isinstance(obj, tuple) and isinstance(argument, str):
+            return self.getattr(cast("object", obj), argument)
+        if isinstance(obj, list | tuple | str | range) and isinstance(argument, int | slice):
             items = cast("list[object]", obj)
             try:
                 return items[cast("int", argument)]
@@ -117,7 +153,8 @@ class Dialect(ImmutableSandboxedEnvironment):
             _check_power(left, right)
         elif operator == "%" and isinstance(left, str):
             raise TemplateError("% formatting is not supported: concatenate values with ~")
-        return cast("object", super().call_binop(context, operator, left, right))
+        result = cast("object", super().call_binop(context, operator, left, right))
+        return metered(context, bounded(result))
 
 
 _DISABLED_DELIMITERS = {
@@ -146,16 +183,35 @@ def _range(*bounds: int) -> range:
     return numbers
 
 
-@pass_context
-def _counted(context: Context, items: Iterable[object]) -> Iterator[object]:
-    if isinstance(items, Undefined):
-        bool(items)  # raises UndefinedError
-    remaining = cast("list[int]", context.get(LOOP_BUDGET))
-    for item in items:
-        remaining[0] -= 1
-        if remaining[0] < 0:
-            raise TemplateError("loops exceed the limit of 100,000 iterations")
-        yield item
+def _checking(
+    function: Callable[..., object], check: Callable[[object], None]
+) -> Callable[..., object]:
+    """Wrap a filter or a test so that ``check`` sees its input first."""
+
+    @wraps(function)  # keeps the mark that makes Jinja pass a context before the input
+    def apply(*args: object, **kwargs: object) -> object:
+        check(args[isinstance(args[0], Context | Environment | nodes.EvalContext)])
+        return function(*args, **kwargs)
+
+    return apply
+
+
+def _check_characters(value: object) -> None:
+    check_parts(len(value) if isinstance(value, str) else 0)
+
+
+def _check_words(value: object) -> None:
+    check_words(str(value))
+
+
+def _check_defined(value: object) -> None:
+    if isinstance(value, Missing):
+        value.fail()
+
+
+def _check_not_text(value: object) -> None:
+    if isinstance(value, str):  # Python's % would format it
+        raise TemplateError("this test needs a number: add | int")
 
 
 def _check_product(left: object, right: object) -> None:
@@ -180,7 +236,7 @@ def _check_bits(bits: int) -> None:
 
 
 class Rewriter(NodeTransformer):
-    """Rewrites a Jinja syntax tree to use our truthiness, comparisons and loop limit.
+    """Rewrites a Jinja syntax tree to use our truthiness, comparisons and limits.
 
     Command-line variables are always strings. So ``not``, ``and``, ``or`` and ``if`` treat
     ``"false"`` and ``"no"`` as false, and ``8080 == "8080"`` is true.
@@ -188,6 +244,37 @@ class Rewriter(NodeTransformer):
 
     def __init__(self, dialect: Environment) -> None:
         self._dialect = dialect
+
+    def visit(self, node: nodes.Node, *args: object, **kwargs: object) -> nodes.Node:
+        """Rewrite a node, and charge the value that it creates to the budget."""
+        new = cast("nodes.Expr", super().visit(node, *args, **kwargs))
+        if isinstance(node, nodes.List | nodes.Dict) or (
+            isinstance(node, nodes.Tuple) and node.ctx == "load"
+        ):
+            return self._filter(self._filter(new, "_bounded"), "_metered")
+        is_slice = isinstance(node, nodes.Getitem) and isinstance(node.arg, nodes.Slice)
+        is_filter = isinstance(node, nodes.Filter) and node.name not in _SELECTING_FILTERS
+        if is_slice or is_filter or isinstance(node, nodes.Call | nodes.Concat):
+            return self._filter(new, "_metered")
+        return new
+
+    def visit_Concat(self, node: nodes.Concat) -> nodes.Node:
+        """Charge the operands before they are joined."""
+        self.generic_visit(node)
+        node.nodes = [self._filter(self._filter(part, "_str"), "_metered") for part in node.nodes]
+        return node
+
+    def visit_AssignBlock(self, node: nodes.AssignBlock | nodes.FilterBlock) -> nodes.Node:
+        """Charge the text that the block collects."""
+        self.generic_visit(node)
+        for output in node.find_all(nodes.Output):
+            texts = (self._filter(part, "string") for part in output.nodes)
+            output.nodes = [self._filter(text, "_metered") for text in texts]
+        return node
+
+    def visit_FilterBlock(self, node: nodes.FilterBlock) -> nodes.Node:
+        """Rewrite like a ``set`` block."""
+        return self.visit_AssignBlock(node)
 
     def visit_Not(self, node: nodes.Not) -> nodes.Node:
         """Test the operand with :func:`truth`."""

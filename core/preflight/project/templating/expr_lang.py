@@ -62,10 +62,29 @@ _CALLS: dict[tuple[str, int], str] = {
     ("hasPrefix", 2): "{0}.startswith({1})",
     ("hasSuffix", 2): "{0}.endswith({1})",
     ("indexOf", 2): "{0}.find({1})",
+    ("lastIndexOf", 2): "{0}.rfind({1})",
+    ("trim", 2): "({0} | trim({1}))",
+    ("trimPrefix", 2): "{0}.removeprefix({1})",
+    ("trimSuffix", 2): "{0}.removesuffix({1})",
+    ("split", 3): "{0}.split({1}, {2} - 1)",
+    ("replace", 4): "({0} | replace({1}, {2}, {3}))",
+    ("repeat", 2): "({0} * {1})",
+    ("toBase64", 1): "({0} | b64encode)",
+    ("fromBase64", 1): "({0} | b64decode)",
+    ("fromJSON", 1): "({0} | from_json)",
+    ("ceil", 1): "({0} | round(0, 'ceil') | int)",
+    ("floor", 1): "({0} | round(0, 'floor') | int)",
+    ("concat", 2): "({0} + {1})",
+    ("reverse", 1): "({0} | reverse | list)",
+    ("sort", 1): "({0} | sort(case_sensitive=true))",
+    ("sort", 2): "({0} | sort({1} == 'desc', true))",
+    ("uniq", 1): "({0} | unique(true) | list)",
+    ("take", 2): "{0}[:{1}]",
+    ("get", 2): "({0}[{1}] | default(none))",
+    ("toPairs", 1): "({0} | items | list)",
     ("keys", 1): "({0}.keys() | list)",
     ("values", 1): "({0}.values() | list)",
 }
-_LITERALS = {"nil": "none", "true": "true", "false": "false"}
 
 
 def translate(expression: str) -> str | None:
@@ -163,7 +182,7 @@ class _Parser:
                 arguments = self._list(")")
                 pattern = _CALLS.get((token, len(arguments)))
                 return pattern.format(*arguments) if pattern else f"{token}({', '.join(arguments)})"
-            return _LITERALS.get(token, token)
+            return token
         if token == "(":
             result = self._ternary()
             self._expect(")")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import codecs
 import json
 import math
 import re
@@ -13,17 +14,24 @@ from typing import cast
 
 from jinja2 import Environment, pass_context, pass_environment
 from jinja2.exceptions import TemplateError
+from jinja2.filters import do_urlencode
 from jinja2.runtime import Context
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.regexes import REGEX_TIMEOUT_S, compile_regex
+from preflight.project.parsing.regexes import (
+    REGEX_TIMEOUT_S,
+    check_boundaries,
+    compile_regex,
+    explicit_groups,
+)
 from preflight.project.parsing.source import parse_source
-from preflight.project.templating.values import MAX_TEXT, Missing, as_map, as_text, plain
+from preflight.project.templating.limits import MAX_PARTS, check_length, check_words
+from preflight.project.templating.values import Missing, as_map, as_text, plain
 
 _Key = str | int | None
 ON_DERIVED = "on derived"  # a context key that templates cannot name
-_MAX_INDENT = 16
-_MAX_DIGITS = 15  # precision of the round filter
+_MAX_INDENT = 1000
+_MAX_DIGITS = 300  # precision of the round filter
 _COMMENT_STYLES = {  # opening line, line prefix, closing line
     "plain": ("", "# ", ""),
     "erlang": ("", "% ", ""),
@@ -37,32 +45,48 @@ def _text(value: object) -> str:
     return str(as_text(value))
 
 
-def _check_size(name: str, size: int) -> None:
-    if size > MAX_TEXT:
-        raise TemplateError(f"{name} produces more than {MAX_TEXT} characters")
+def _tojson(value: object, indent: int | str | None = None) -> str:
+    return _json("tojson", value, indent, sort_keys=False)
 
 
-def _tojson(value: object, indent: int | None = None) -> str:
-    return json.dumps(plain(value), indent=indent, ensure_ascii=False)
+def _json(name: str, value: object, indent: int | str | None, *, sort_keys: bool) -> str:
+    if (len(indent) if isinstance(indent, str) else indent or 0) > _MAX_INDENT:
+        raise TemplateError(f"{name} expects an indent of at most {_MAX_INDENT}")
+    encoder = json.JSONEncoder(indent=indent, sort_keys=sort_keys, ensure_ascii=False)
+    return _joined(name, encoder.iterencode(plain(value)), "")
 
 
-def _replace(value: object, old: str, new: str) -> str:
-    text = _text(value)
-    _check_size("replace", text.count(old) * len(new))
-    return text.replace(old, new)
-
-
-@pass_environment
-def _join(
-    dialect: Environment, items: Iterable[object], separator: str = "", attribute: _Key = None
-) -> str:
-    texts: list[str] = []
+def _joined(name: str, texts: Iterable[str], separator: str) -> str:
+    """Join the texts, and stop as soon as the result is too long."""
+    kept: list[str] = []
     size = 0
-    for text in map(_text, _map_attribute(dialect, items, attribute)):
+    for text in texts:
         size += len(text) + len(separator)
-        _check_size("join", size)
-        texts.append(text)
-    return separator.join(texts)
+        check_length(size, name)
+        kept.append(text)
+    return separator.join(kept)
+
+
+@pass_context  # keeps Jinja from evaluating it during validation
+def _replace(_: Context, value: object, old: object, new: object, count: int | None = None) -> str:
+    text, old, new = _text(value), _text(old), _text(new)
+    times = text.count(old)
+    times = times if count is None or count < 0 else min(count, times)
+    check_length(times * len(new), "replace")
+    return text.replace(old, new, times)
+
+
+@pass_context
+def _join(
+    context: Context,
+    items: Iterable[object],
+    d: object = "",
+    attribute: _Key = None,
+    *,
+    separator: object = None,  # the name of d in earlier releases
+) -> str:
+    texts = map(_text, _map_attribute(context.environment, items, attribute))
+    return _joined("join", texts, _text(d if separator is None else separator))
 
 
 @pass_environment
@@ -85,15 +109,29 @@ def _map_attribute(dialect: Environment, items: Iterable[object], path: _Key) ->
     return (reduce(dialect.getitem, keys, item) for item in items)
 
 
-def _round(value: float, digits: int = 0, method: str = "common") -> float:
+def _round(
+    value: float,
+    precision: int = 0,
+    method: str = "common",
+    *,
+    digits: int | None = None,  # the name of precision in earlier releases
+) -> float:
     if isinstance(value, Missing):
         value.fail()
-    if not 0 <= digits <= _MAX_DIGITS or method not in ("common", "ceil", "floor"):
-        raise TemplateError(f"round expects 0-{_MAX_DIGITS} digits and 'common', 'ceil' or 'floor'")
+    digits = precision if digits is None else digits
+    if abs(digits) > _MAX_DIGITS or method not in ("common", "ceil", "floor"):
+        expected = f"at most {_MAX_DIGITS} digits and 'common', 'ceil' or 'floor'"
+        raise TemplateError(f"round expects {expected}")
+    if not isinstance(cast("object", value), int | float):
+        raise TemplateError("round expects a number: add | float")
     if method == "common":
         return round(value, digits)
     rounder = math.ceil if method == "ceil" else math.floor
     return rounder(value * 10**digits) / 10**digits
+
+
+def _urlencode(value: str | Mapping[str, object]) -> str:
+    return do_urlencode(dict(value) if isinstance(value, Mapping) else value)  # Jinja needs a dict
 
 
 def _regex_replace(
@@ -114,12 +152,14 @@ def _regex_replace(
         nonlocal size
         text = match.expand(template)
         size += len(text)
-        _check_size("regex_replace", size)
+        check_length(size, "regex_replace")
         return text
 
     flags = (re.IGNORECASE if ignorecase else 0) | (re.MULTILINE if multiline else 0)
     try:
+        check_boundaries(_text(pattern))
         compiled = compile_regex(_text(pattern), flags)
+        template = explicit_groups(template, compiled.groups)
         return compiled.sub(expand, _text(value), count=count, timeout=REGEX_TIMEOUT_S)
     except TimeoutError as exc:
         message = f"regex_replace takes more than {REGEX_TIMEOUT_S} s: simplify the pattern"
@@ -129,13 +169,14 @@ def _regex_replace(
 
 
 def _quote(value: object, shell: str = "sh") -> str:
+    check_words(_text(value))
     if shell == "sh":
         quoted = shlex.quote(_text(value))
     elif shell == "powershell":  # curly quotes also end a string there
         quoted = "'" + re.sub("(['\u2018-\u201b])", r"\1\1", _text(value)) + "'"
     else:
         raise TemplateError("quote expects 'sh' or 'powershell'")
-    _check_size("quote", len(quoted))
+    check_length(len(quoted), "quote")
     return quoted
 
 
@@ -158,46 +199,53 @@ def _comment(value: object, style: str = "plain", decoration: str | None = None)
         raise TemplateError(f"comment expects one of the styles {', '.join(_COMMENT_STYLES)}")
     opening, prefix, closing = _COMMENT_STYLES[style]
     prefix = prefix if decoration is None else decoration
-    text = _text(value)
+    text = check_words(_text(value))
     if closing and closing.strip() in text:
         raise TemplateError(f"comment: the text contains {closing.strip()}, which would end it")
     lines = ["", *text.splitlines(), ""]
-    _check_size("comment", len(text) + len(lines) * len(prefix))
+    check_length(len(text) + len(lines) * len(prefix), "comment")
     body = (prefix + line if line else prefix.rstrip() for line in lines)
     return "\n".join([opening, *body, closing]).strip("\n")
 
 
+def _charset(encoding: str) -> str:
+    if codecs.lookup(encoding).name in ("idna", "punycode"):  # these take quadratic time
+        raise TemplateError(f"{encoding} is not a character encoding")
+    return encoding
+
+
 def _b64encode(value: object, encoding: str = "utf-8") -> str:
-    data = value if isinstance(value, bytes) else _text(value).encode(encoding)
-    _check_size("b64encode", len(data) * 4 // 3)
+    data = value if isinstance(value, bytes) else _text(value).encode(_charset(encoding))
+    check_length(len(data) * 4 // 3, "b64encode")
     return base64.b64encode(data).decode()
 
 
 def _b64decode(value: object, encoding: str = "utf-8") -> str:
     try:
-        return base64.b64decode("".join(_text(value).split()), validate=True).decode(encoding)
+        return base64.b64decode("".join(_text(value).split()), validate=True).decode(
+            _charset(encoding)
+        )
     except ValueError:
         raise TemplateError(f"b64decode: the value is not base64 of {encoding} text") from None
 
 
 def _from_json(value: object) -> object:
     try:
-        return json.loads(_text(value).removeprefix("\ufeff"))
+        return json.loads(check_words(_text(value)).removeprefix("\ufeff"))
     except ValueError as exc:
         raise TemplateError(f"from_json: the value is not JSON: {exc}") from None
 
 
 def _from_yaml(value: object) -> object:
     try:
-        return parse_source("", _text(value).removeprefix("\ufeff")).data
+        text = check_words(_text(value), MAX_PARTS // 5)
+        return parse_source("", text.removeprefix("\ufeff")).data
     except ConfigError as exc:  # its message may quote part of a secret
         raise TemplateError(f"from_yaml: invalid YAML on line {exc.problems[0].line}") from None
 
 
 def _to_nice_json(value: object, indent: int = 4, sort_keys: bool = True) -> str:
-    if not 0 <= indent <= _MAX_INDENT:
-        raise TemplateError(f"to_nice_json expects an indent from 0 to {_MAX_INDENT}")
-    return json.dumps(plain(value), indent=indent, sort_keys=sort_keys, ensure_ascii=False)
+    return _json("to_nice_json", value, indent, sort_keys=sort_keys)
 
 
 def _has_status(field: str, expected: bool, value: object) -> bool:
@@ -236,6 +284,7 @@ FILTERS: Mapping[str, object] = {
     "sum": _sum,
     "to_nice_json": _to_nice_json,
     "tojson": _tojson,
+    "urlencode": _urlencode,
 }
 TESTS: Mapping[str, object] = {
     "changed": partial(_has_status, "changed", True),

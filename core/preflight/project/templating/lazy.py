@@ -85,6 +85,9 @@ class LazyMap(Mapping[str, object]):
     def __iter__(self) -> Iterator[str]:
         return iter(self._data)
 
+    def __reversed__(self) -> Iterator[str]:
+        return reversed(list(self._data))
+
     def __len__(self) -> int:
         return len(self._data)
 

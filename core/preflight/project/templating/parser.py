@@ -32,7 +32,7 @@ _LOOP_NAMES = ("item", "index")
 _RESERVED = frozenset(
     (
         *("true", "false", "none", "True", "False", "None"),
-        *("not", "and", "or", "if", "else", "in", "is", "self"),
+        *("not", "and", "or", "if", "else", "in", "is", "self", "nil"),
         *(*_FUNCTIONS, *_LOOP_NAMES),
     )
 )
@@ -131,6 +131,8 @@ def _parse_checked(
         if loop.recursive:
             raise TemplateSyntaxError("recursive loops are not supported", loop.lineno)
     _check_filters(dialect, tree)
+    if "nil" in source:
+        _ReadNil().visit(tree).set_environment(dialect)
     try:
         used = find_undeclared_variables(tree) if dialect is FILES else names_in(tree)
     except UndefinedError as exc:  # Jinja evaluates constant expressions while compiling
@@ -189,6 +191,29 @@ def names_in(tree: nodes.Template) -> frozenset[str]:
     Jinja's ``find_undeclared_variables`` compiles the tree, which would dominate validation time.
     """
     return frozenset(node.name for node in tree.find_all(nodes.Name))
+
+
+class _ReadNil(NodeTransformer):
+    """Reads Preflight 1.0's ``nil`` as null, unless a variable has that name."""
+
+    def visit_Name(self, node: nodes.Name) -> nodes.Node:
+        """Give ``nil`` its fallback."""
+        return _or_null(node) if _is_nil(node) else node
+
+    def visit_Compare(self, node: nodes.Compare) -> nodes.Node:
+        """Let an undefined value equal ``nil``."""
+        operand = node.ops[0]
+        if operand.op in ("eq", "ne") and (_is_nil(node.expr) or _is_nil(operand.expr)):
+            node.expr, operand.expr = _or_null(node.expr), _or_null(operand.expr)
+        return self.generic_visit(node)
+
+
+def _is_nil(node: nodes.Node) -> bool:
+    return isinstance(node, nodes.Name) and (node.name, node.ctx) == ("nil", "load")
+
+
+def _or_null(node: nodes.Expr) -> nodes.Expr:
+    return nodes.Filter(node, "default", [nodes.Const(None)], [], None, None, lineno=node.lineno)
 
 
 class _QualifyVars(NodeTransformer):

@@ -1,8 +1,4 @@
-"""Compile templates once and render them many times. Imported on first use.
-
-Plain lookups such as ``{{ item.name }}`` take a fast path that gives the same result as Jinja in a
-tenth of the time.
-"""
+"""Compile templates once and render them many times. Imported on first use."""
 
 from __future__ import annotations
 
@@ -11,18 +7,17 @@ from functools import lru_cache
 from typing import NamedTuple, cast
 
 from jinja2 import Template, nodes
-from jinja2.exceptions import TemplateError
 from jinja2.runtime import Context, Undefined
 
 from preflight.errors import PreflightError
 from preflight.project.nested import texts_in
-from preflight.project.templating.dialect import LOOP_BUDGET, Rewriter
+from preflight.project.templating.dialect import Rewriter
 from preflight.project.templating.errors import wrap_errors
 from preflight.project.templating.filters import ON_DERIVED
 from preflight.project.templating.lazy import ActionVars, LazyMap, VarResolver
+from preflight.project.templating.limits import BUDGET, Budget, bounded, check_length
 from preflight.project.templating.parser import (
     FILES,
-    ROOTS,
     VALUES,
     names_in,
     parse,
@@ -37,9 +32,7 @@ from preflight.project.templating.scope import (
     template_error,
 )
 from preflight.project.templating.values import (
-    MAX_TEXT,
     Missing,
-    as_text,
     plain,
     require_unicode,
     truth,
@@ -49,7 +42,6 @@ Names = Mapping[str, object]
 Evaluator = Callable[[Names], object]
 Finish = Callable[[object], object]
 
-_MAX_LOOPS = 100_000
 _RESULT = "result"
 
 
@@ -154,21 +146,16 @@ def compile_condition(condition: str, loop_names: tuple[str, ...]) -> Callable[[
     return is_enabled
 
 
-@lru_cache(maxsize=4096)
+@lru_cache(maxsize=32_768)  # compiling costs as much as 30 renderings
 def compile_text(
     text: str, loop_names: tuple[str, ...] = (), *, condition: bool = False
 ) -> Compiled:
     """Compile one string. Raises :class:`PreflightError` for an invalid template."""
     tree = parse(text, condition=condition, names=loop_names)
     uses_loop_vars = not names_in(tree).isdisjoint(loop_names)
-    expression = single_expression(tree)
     with wrap_errors(text):
         finish = _unchecked if condition else _checked  # conditions accept unset env variables
-        if expression is None:
-            fast_path = _compile_concatenation(tree, loop_names)
-        else:
-            fast_path = _compile_lookup(expression, loop_names, finish)
-        return Compiled(fast_path or _compile_with_jinja(tree, finish), uses_loop_vars)
+        return Compiled(_compile_tree(tree, finish), uses_loop_vars)
 
 
 def _compile_string(text: str, loop_names: tuple[str, ...]) -> Evaluator:
@@ -215,65 +202,8 @@ def _secret_function(find: FindSecret) -> Callable[[object], str | bytes]:
     return secret
 
 
-def _compile_lookup(
-    node: nodes.Node, loop_names: tuple[str, ...], finish: Finish
-) -> Evaluator | None:
-    """Compile a chain of constant lookups; return ``None`` for any other expression."""
-    chain = _lookup_steps(node, loop_names)
-    if chain is None:
-        return None
-    root, steps = chain
-
-    def look_up(names: Names) -> object:
-        value = names[root]
-        for find, key in steps:
-            value = find(value, key)
-        return finish(value)
-
-    return look_up
-
-
-def _lookup_steps(
-    node: nodes.Node, loop_names: tuple[str, ...]
-) -> tuple[str, list[tuple[Callable[[object, object], object], object]]] | None:
-    match node:
-        case nodes.Name(name=root):
-            return (root, []) if root in ROOTS or root in loop_names else None
-        case nodes.Getattr(node=inner, attr=key):
-            find = cast("Callable[[object, object], object]", VALUES.getattr)
-        case nodes.Getitem(node=inner, arg=nodes.Const(value=key)):
-            find = VALUES.getitem
-        case _:
-            return None
-    parent = _lookup_steps(inner, loop_names)
-    return parent and (parent[0], [*parent[1], (find, cast("object", key))])
-
-
-def _compile_concatenation(tree: nodes.Template, loop_names: tuple[str, ...]) -> Evaluator | None:
-    """Compile literal text mixed with plain lookups; return ``None`` for anything else."""
-    parts: list[str | Evaluator] = []
-    for output in tree.body:
-        if not isinstance(output, nodes.Output):
-            return None
-        for node in output.nodes:
-            part = (
-                node.data
-                if isinstance(node, nodes.TemplateData)
-                else _compile_lookup(node, loop_names, _checked)
-            )
-            if part is None:
-                return None
-            parts.append(part)
-
-    def concatenate(names: Names) -> object:
-        texts = [part if isinstance(part, str) else str(as_text(part(names))) for part in parts]
-        return _bounded("".join(texts))
-
-    return concatenate
-
-
-def _compile_with_jinja(tree: nodes.Template, finish: Finish) -> Evaluator:
-    """Compile with Jinja. A template that is a single expression keeps that value's type."""
+def _compile_tree(tree: nodes.Template, finish: Finish) -> Evaluator:
+    """Compile a value. A template that is a single expression keeps that value's type."""
     Rewriter(VALUES).visit(tree)
     expression = single_expression(tree)
     if expression is None:
@@ -303,18 +233,17 @@ def _compile_file(text: str, loop_names: tuple[str, ...]) -> tuple[Template, fro
 def _run(template: Template, names: Names) -> str:
     context = _new_context(template, names)
     pieces: list[str] = []
-    remaining = MAX_TEXT
+    length = 0
     for piece in template.root_render_func(context):  # stream, to stop a runaway loop early
         pieces.append(piece)
-        remaining -= len(piece)
-        if remaining < 0:
-            raise _too_long()
+        length += len(piece)
+        check_length(length)
     return require_unicode("".join(pieces))
 
 
 def _new_context(template: Template, names: Names) -> Context:
     # With shared=True, Jinja uses this dict without copying it, which halves the cost of a context.
-    variables = {**template.environment.globals, **names, LOOP_BUDGET: [_MAX_LOOPS]}
+    variables = {**template.environment.globals, **names, BUDGET: Budget()}
     return template.new_context(variables, shared=True)
 
 
@@ -325,17 +254,8 @@ def _unchecked(value: object) -> object:
 def _checked(value: object) -> object:
     if isinstance(value, Undefined):
         cast("Missing", value).fail()
-    return _bounded(value) if isinstance(value, str) else value
-
-
-def _bounded(value: str) -> str:
-    if len(value) > MAX_TEXT:
-        raise _too_long()
-    return require_unicode(value)
-
-
-def _too_long() -> TemplateError:
-    return TemplateError(f"produces more than {MAX_TEXT} characters")
+    bounded(value)
+    return require_unicode(value) if isinstance(value, str) else value
 
 
 class Loop:

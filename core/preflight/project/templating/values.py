@@ -17,7 +17,7 @@ from preflight.project.parsing.suggest import did_you_mean
 MAX_TEXT = 16 * 1024 * 1024
 """The maximum length of a rendered string, in characters."""
 
-_ITEM_COST = 64  # characters charged per item, which allows about 260,000 items
+ITEM_COST = 64  # characters charged per item, which allows about 260,000 items
 
 _SCALARS = (int, float, bytes, type(None))  # bool is a subclass of int
 _FALSE_WORDS = {"", "false", "no", "off", "0"}
@@ -151,9 +151,9 @@ class _PlainConverter:
 
     def convert(self, value: object) -> object:
         is_text = isinstance(value, str)
-        self._remaining -= _ITEM_COST + len(value) if is_text else _ITEM_COST
+        self._remaining -= ITEM_COST + len(value) if is_text else ITEM_COST
         if self._remaining < 0:
-            limit = f"{MAX_TEXT} characters or {MAX_TEXT // _ITEM_COST} items"
+            limit = f"{MAX_TEXT} characters or {MAX_TEXT // ITEM_COST} items"
             raise TemplateError(f"produces more than {limit}")
         if is_text:
             return require_unicode(value)

@@ -6,7 +6,12 @@ import pytest
 
 from preflight.errors import PreflightError
 from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import check_template, evaluate_condition, render
+from preflight.project.templating.template import (
+    check_template,
+    evaluate_condition,
+    render,
+    render_text,
+)
 from tests.support.expressions import MADE, VARS
 
 SCOPE = Scope(
@@ -38,7 +43,13 @@ def test_not_and_filters_use_jinja_precedence() -> None:
 def test_string_literals_are_not_translated() -> None:
     assert render("{{ `😀\"\\` + (vars.f ? '}' : '{') }}", SCOPE) == '😀"\\}'
     for text in ("'{x}'", "'{'", "'{0}'"):
-        assert "unknown function 'fromJSON'" in check_template(f"{{{{ fromJSON({text}) }}}}")
+        assert "unknown function 'duration'" in check_template(f"{{{{ duration({text}) }}}}")
+
+
+def test_nil_is_null_unless_it_is_a_variable() -> None:
+    assert evaluate_condition("vars.typo == nil and nil == env.CI and vars.e != nil", SCOPE)
+    assert render_text("{% if none_such == nil %}a{% endif %}{{ nil }}", SCOPE) == "a"
+    assert render("{{ nil }}", Scope(vars={"nil": "river"})) == "river"
 
 
 def test_mixed_syntax_gets_a_hint() -> None:

@@ -336,31 +336,6 @@ def test_arbitrary_text_renders_or_raises_template_error(text: str) -> None:
         assert evaluate_condition(text, SCOPE) in (True, False)
 
 
-_PARTS = st.sampled_from(
-    [
-        *("", "a", " ", "\n", "{%", "{{ '{{' }}", "{{ vars.n }}", "{{ vars.nothing }}"),
-        *("{{ vars.cfg }}", "{{ vars.cfg.logs }}", "{{ vars['who'] }}", "{{ vars.items[1] }}"),
-        *("{{ vars.items[7] }}", "{{ vars.nope }}", "{{ vars.nope.deep }}", "{{ vars.n.deep }}"),
-        *("{{ facts.disks[0].path }}", "{{ vars.who.upper }}", "{{ vars.who.upper() }}"),
-        *("{{ item.n }}", "{{ item }}", "{{ index }}", "{{ vars.own }}"),
-    ]
-)
-
-
-@given(st.lists(_PARTS, max_size=4))
-def test_fast_path_renders_the_same_as_jinja(parts: list[str]) -> None:
-    scope = Scope(vars=SCOPE.vars, facts=SCOPE.facts, item={"item": {"n": [1]}, "index": 3})
-    text = "".join(["-", *parts])
-    assert _outcome(text, scope) == _outcome(text + "{{ '' ~ '' }}", scope)
-
-
-def _outcome(text: str, scope: Scope) -> tuple[str, object]:
-    try:
-        return "value", render(text, scope)
-    except PreflightError as exc:
-        return "error", exc.message.rpartition(": ")[2]
-
-
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
