@@ -5,21 +5,46 @@ from __future__ import annotations
 import codecs
 import re
 import time
-from collections.abc import Callable
+from bisect import bisect_left
+from collections.abc import Callable, Iterator, Sequence
+from typing import Literal, NamedTuple
 
 import msgspec
 
-from preflight.project.parsing.regexes import REGEX_TIMEOUT_S, compile_regex
+from preflight.project.parsing.regexes import (
+    REGEX_TIMEOUT_S,
+    check_boundaries,
+    compile_regex,
+    explicit_groups,
+)
 
 DEFAULT_MARKER = "# {mark} PREFLIGHT BLOCK"
+MAX_BYTES = 8 * 2**20
+"""The size limit of a file, before and after the edit."""
+
+TOO_LARGE = f"is or would be larger than {MAX_BYTES // 2**20} MiB: use the 'file' module instead"
 
 _BOMS = {
     codecs.BOM_UTF8: "utf-8",
     codecs.BOM_UTF16_LE: "utf-16-le",
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
+_LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _COMMENTED_HEADING = re.compile(r"\s*(\[.*?\])\s*[#;]")
 _COMMENT = re.compile(r"^\s*[#;]")
+_LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the other seats
+_SSHD_MATCH = re.compile(r"\s*Match\s+(all|User|Group|Host|Address|LocalAddress|LocalPort)\b")
+_UNDECODED = re.compile("[\udc80-\udcff]")
+_MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
+_WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
+_ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
+
+
+class Edited(NamedTuple):
+    """The new content, and the reasons why it may not be what the author meant."""
+
+    content: bytes
+    warnings: list[str]
 
 
 class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
@@ -27,8 +52,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     ``like`` and ``after`` are patterns in which ``*`` matches any text. ``line`` replaces the last
     match of ``like``, or else the last commented-out match. Failing that, it is inserted after the
-    last match of ``after``, or appended. If ``after`` is a section heading, such as ``[Seat:*]``,
-    only that section is searched.
+    last match of ``after``, or appended. If ``after`` is a section heading, such as ``[all]``, only
+    that section is searched. ``match`` chooses other matches than the last.
 
     With ``absent``, all lines that equal ``line`` or match ``like`` are removed.
 
@@ -44,48 +69,123 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     replace: str | None = None
     block: str = ""
     marker: str = ""
+    match: Literal["first", "last", "all"] | None = None
     absent: bool = False
 
-    def apply(self, data: bytes) -> bytes:
-        """Return the edited content. Raises ``ValueError`` if the edit is impossible."""
+    def check(self) -> None:
+        """Raise ``ValueError`` if the edit is invalid for every file."""
+        if self.marker and "{mark}" not in self.marker:
+            raise ValueError(f"marker needs {{mark}} for BEGIN and END, as in {DEFAULT_MARKER!r}")
+        if not self.regex:
+            return
+        try:
+            check_boundaries(self.regex)
+            pattern = compile_regex(self.regex)
+        except ValueError as exc:
+            raise ValueError(f"regex is not a valid regular expression: {exc}") from exc
+        if self.replace is not None:
+            self._replacement()
+        elif not self.absent:
+            text = _WINDOWS_PATH.split(self.line)[0]
+            for reference in re.finditer(r"\\([1-9])|\\g<(\w+)>", text):
+                if reference[2] or int(reference[1]) <= pattern.groups:
+                    hint = "use replace instead of line, or (?:…) in regex if the text is meant"
+                    raise ValueError(f"line would contain {reference[0]} as text: {hint}")
+
+    def apply(self, data: bytes) -> Edited:
+        """Edit the content. Raises ``ValueError`` if that is impossible."""
         bom = next((bom for bom in _BOMS if data.startswith(bom)), b"")
         encoding = _BOMS.get(bom, "utf-8")
         try:
             text = data[len(bom) :].decode(encoding, "surrogateescape")
         except UnicodeDecodeError as exc:
             raise ValueError("is not a text file") from exc
+        if text.count("\0") * 3 > len(text):
+            raise ValueError("is not a text file: save it as UTF-8, or as UTF-16 with a BOM")
+        warnings = list(self._warnings(text))
         try:
-            text = self._edit_lines(text) if self.replace is None else self._substitute(text)
+            edit = self._edit_lines if self.replace is None else self._substitute
+            text = edit(text, warnings)
         except TimeoutError as exc:
-            message = f"takes more than {REGEX_TIMEOUT_S} s to search: simplify regex"
+            message = f"takes more than {_time_limit(len(text)):.0f} s to search: simplify regex"
             raise ValueError(message) from exc
-        return bom + text.encode(encoding, "surrogateescape")
+        content = bom + text.encode(encoding, "surrogateescape")
+        if len(content) > MAX_BYTES:
+            raise ValueError(TOO_LARGE)
+        return Edited(content, warnings)
 
-    def _edit_lines(self, text: str) -> str:
-        lines = re.findall(r"[^\n]*\n|[^\n]+", text)
-        selected = {line for line in lines if self._equals(line) or matches(self.like, line)}
-        if self.regex:
-            selected |= _search(self.regex, lines)
+    def _warnings(self, text: str) -> Iterator[str]:
+        wanted = self.line + self.like + self.regex + self.block + (self.replace or "")
+        if not wanted.isascii() and _UNDECODED.search(text):
+            yield "the file is not UTF-8, unlike the task's non-ASCII text: convert the file"
+        dollar = re.search(r"\$\{?([1-9])", self.replace or self.line)
+        if dollar and self.regex and int(dollar[1]) <= compile_regex(self.regex).groups:
+            hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"
+            yield f"${dollar[1]} is written as text: {hint}"
+
+    def _edit_lines(self, text: str, warnings: list[str]) -> str:
+        lines: list[str] = _LINE.findall(text)
         if self.marker:
             self._set_block(lines)
         elif self.absent:
-            lines = [line for line in lines if line not in selected]
+            selected = self._matching(lines)
+            lines = [line for line in lines if not (line in selected or self._equals(line))]
         else:
-            self._set_line(lines, selected)
+            self._set_line(lines, warnings)
         return "".join(lines)
 
-    def _substitute(self, text: str) -> str:
+    def _replacement(self) -> str:
+        pattern, text = compile_regex(self.regex), self.replace or ""
+        try:
+            if _ESCAPE_IN_PATH.search(text):
+                raise ValueError(r"a backslash starts an escape: write \\ for each one in a path")
+            return explicit_groups(text, pattern.groups)
+        except ValueError as exc:
+            raise ValueError(f"replace is invalid: {exc}") from exc
+
+    def _substitute(self, text: str, warnings: list[str]) -> str:
+        edited, crossed = self._substitute_once(text)
+        if edited != text and self._substitute_once(edited)[0] != edited:
+            raise ValueError("would change again on every run: make regex skip the replaced text")
+        if crossed and not _MEANT_MULTILINE.search(self.regex):
+            hint = r"\s and [^…] match line breaks too: write [ \t] or [^…\n]"
+            warnings.append(f"a match of regex continues past line {crossed}, because {hint}")
+        return edited
+
+    def _substitute_once(self, text: str) -> tuple[str, int]:
+        """Return the new text, and the first line whose end was replaced, or 0.
+
+        The pattern sees every line ending as LF. Those outside a match keep their form.
+        """
         import regex  # deferred: slow to import
 
-        ending = "\r\n" if text.count("\r\n") == text.count("\n") > 0 else "\n"
-        pattern, replacement = compile_regex(self.regex, re.MULTILINE), self.replace or ""
-        try:
-            edited = pattern.sub(replacement, text.replace(ending, "\n"), timeout=REGEX_TIMEOUT_S)
-        except (regex.error, IndexError) as exc:
-            raise ValueError(f"cannot be edited, because replace is invalid: {exc}") from exc
-        if pattern.sub(replacement, edited, timeout=REGEX_TIMEOUT_S) != edited:
-            raise ValueError("would change again on every run: make regex skip the replaced text")
-        return edited.replace("\n", ending)
+        crlf = [found.start() - count for count, found in enumerate(re.finditer("\r\n", text))]
+        unix, replacement = text.replace("\r\n", "\n"), self._replacement()
+        ending = "\r\n" if 2 * len(crlf) > unix.count("\n") else "\n"
+        # As in sed, there is no empty match after the last line, or right behind another match.
+        beyond = -1 if r"\Z" in self.regex or unix[-1:] not in ("", "\n") else len(unix)
+        pieces: list[str] = []
+        copied = size = crossed = 0
+        previous_end = -1
+        pattern = compile_regex(self.regex, re.MULTILINE)
+        for found in pattern.finditer(unix, timeout=_time_limit(len(text))):
+            start, end = found.span()
+            if start == end and end in (beyond, previous_end):
+                continue
+            previous_end = end
+            try:
+                new = found.expand(replacement) if "\\" in replacement else replacement
+            except (regex.error, IndexError) as exc:
+                raise ValueError(f"cannot be edited, because replace is invalid: {exc}") from exc
+            if (new := new.replace("\r\n", "\n")) == found[0]:
+                continue
+            if (size := size + len(new)) > MAX_BYTES:
+                raise ValueError(TOO_LARGE)
+            if not crossed and found[0].count("\n") > new.count("\n"):
+                crossed = unix.count("\n", 0, start) + 1
+            pieces += text[copied : start + bisect_left(crlf, start)], new.replace("\n", ending)
+            copied = end + bisect_left(crlf, end)
+        return "".join(pieces) + text[copied:], crossed
 
     def _set_block(self, lines: list[str]) -> None:
         begin, end = (self.marker.replace("{mark}", mark) for mark in ("BEGIN", "END"))
@@ -106,64 +206,114 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         else:
             del lines[positions[0] : positions[1] + 1]
 
+    def _set_line(self, lines: list[str], warnings: list[str]) -> None:
+        selected = self._matching(lines)
+        conditional = self._conditional_lines(lines)
+        found: list[int] = []
+        chosen: list[int] = []
+        # A setting of sshd that exists globally is meant globally.
+        global_lines = [range(conditional.start)] if conditional else []
+        for section in (*global_lines, self._section(lines)):
+            found = [index for index in section if lines[index] in selected]
+            if chosen := self._choose(lines, section, found):
+                break
+        for index in chosen:
+            lines[index] = self._rewritten(lines[index])
+        position = chosen[0] if chosen else self._insert(lines, [self.line])
+        if self.match is not None:
+            return
+        others = (index for index in found if _is_active(lines[index]))
+        if other := next((index + 1 for index in others if not self._equals(lines[index])), 0):
+            hint = "set match to all, first or last, or narrow the pattern"
+            warnings.append(f"line {other} matches too, but only the last match is set: {hint}")
+        elif conditional and conditional.start <= position <= conditional.stop:
+            hint = "for a global setting, add match: first and before: 'Match *'"
+            warnings.append(f"line {position + 1} applies only within a Match block: {hint}")
+
+    def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
+        """Return the lines that become ``line``, given the matches of the pattern."""
+        active = [index for index in found if _is_active(lines[index])]
+        equal = [index for index in section if self._equals(lines[index])]
+        if not found:
+            if self.regex and self._matching([self.line]):
+                return []  # the regex excludes the equal lines, by their indentation
+            commented = (index for index in section if not _is_active(lines[index]))
+            return self._pick(equal) or self._pick(
+                [index for index in commented if matches(self.like, _COMMENT.sub("", lines[index]))]
+            )
+        if self.match == "all":
+            return found
+        chosen = self._pick(found)
+        if self._matching([self._rewritten(lines[chosen[0]])]):
+            return chosen
+        # The new line is no match, so the next run would choose another one.
+        return active or self._pick(equal) or chosen
+
+    def _pick(self, indexes: list[int]) -> list[int]:
+        return indexes[:1] if self.match == "first" else indexes[-1:]
+
+    def _rewritten(self, old: str) -> str:
+        if self._equals(old):
+            return old
+        return old[: -len(old.lstrip())] + self.line.strip() + _line_ending(old)
+
     def _equals(self, line: str) -> bool:
         return bool(self.line) and line.strip() == self.line.strip()
 
-    def _is_anchor(self, line: str) -> bool:
-        heading = _COMMENTED_HEADING.match(line)
-        anchor = self.after or self.before
-        return matches(anchor, line) or (heading is not None and matches(anchor, heading[1]))
+    def _matching(self, lines: Sequence[str]) -> set[str]:
+        """Return the lines that match ``like`` or ``regex``, within one time limit for all."""
+        if not self.regex:
+            return {line for line in set(lines) if matches(self.like, line)} if self.like else set()
+        search = compile_regex(self.regex).search
+        deadline = time.process_time() + _time_limit(sum(map(len, lines)))
+        return {
+            line
+            for line in set(lines)
+            if search(line.rstrip("\r\n"), timeout=max(0, deadline - time.process_time()))
+        }
 
-    def _set_line(self, lines: list[str], selected: set[str]) -> None:
-        first, end, insert_at = 0, len(lines), len(lines)
-        if self.after:
-            insert_at = 1 + _last_index(lines, 0, end, self._is_anchor)
-        if self.after.startswith("["):
-            headings = (
-                index for index in range(insert_at, end) if lines[index].lstrip().startswith("[")
-            )
-            first, end = insert_at, next(headings, end) if insert_at else 0
-        match = _last_index(lines, first, end, lambda line: line in selected)
-        if match < 0:
-            match = _last_index(
-                lines, first, end, lambda line: matches(self.like, _COMMENT.sub("", line))
-            )
-        if match >= 0:
-            old = lines[match]
-            if not self._equals(old):
-                lines[match] = old[: -len(old.lstrip())] + self.line.strip() + _line_ending(old)
-            return
-        self._insert(lines, [self.line])
+    def _conditional_lines(self, lines: list[str]) -> range:
+        """Return the lines in the Match blocks of an sshd_config, unless the task aims at them."""
+        if self.after or self.match or self.line[0].isspace() or _SSHD_MATCH.match(self.line):
+            return range(0)
+        blocks = [(i, found[1]) for i, found in enumerate(map(_SSHD_MATCH.match, lines)) if found]
+        if not blocks:
+            return range(0)
+        last, criterion = blocks[-1]
+        return range(blocks[0][0] + 1, last if criterion == "all" else len(lines))
 
-    def _insert(self, lines: list[str], new_lines: list[str]) -> None:
-        index = len(lines)
-        if self.after or self.before:
-            anchor = _last_index(lines, 0, len(lines), self._is_anchor)
-            if anchor < 0:
-                raise ValueError(f"has no line matching {self.after or self.before!r}")
-            index = anchor + 1 if self.after else anchor
+    def _section(self, lines: list[str]) -> range:
+        if not self.after.startswith("["):
+            return range(len(lines))
+        first = self._anchor(lines) + 1
+        rest = range(first, len(lines))
+        return range(first, next((i for i in rest if lines[i].lstrip()[:1] == "["), len(lines)))
+
+    def _anchor(self, lines: list[str]) -> int:
+        """Return the line that ``after`` or ``before`` names. An exact heading takes precedence."""
+        anchor = (self.after or self.before).strip()
+        tests: list[Callable[[str], bool]] = []
+        if anchor.startswith("["):
+            tests.append(lambda text: text.strip() == anchor)
+        if anchor != _LIGHTDM_SEATS:
+            tests.append(lambda text: matches(anchor, text))
+        for test in tests:
+            found = [
+                index
+                for index, line in enumerate(lines)
+                if test(line) or ((heading := _COMMENTED_HEADING.match(line)) and test(heading[1]))
+            ]
+            if found:
+                return self._pick(found)[0]
+        raise ValueError(f"has no line matching {anchor!r}")
+
+    def _insert(self, lines: list[str], new_lines: list[str]) -> int:
+        index = self._anchor(lines) + bool(self.after) if self.after or self.before else len(lines)
         ending = _line_ending(lines[0]) or "\n" if lines else "\n"
         if index and not _line_ending(lines[index - 1]):
             lines[index - 1] += ending
         lines[index:index] = [line + ending for line in new_lines]
-
-
-def check_regex(pattern: str) -> None:
-    """Raise ``ValueError`` if the regular expression is invalid."""
-    try:
-        compile_regex(pattern)
-    except ValueError as exc:
-        raise ValueError(f"regex is not a valid regular expression: {exc}") from exc
-
-
-def _search(pattern: str, lines: list[str]) -> set[str]:
-    """Return the lines that contain a match, within one time limit for all of them."""
-    search, deadline = compile_regex(pattern).search, time.process_time() + REGEX_TIMEOUT_S
-    return {
-        line
-        for line in lines
-        if search(line.rstrip("\r\n"), timeout=max(0, deadline - time.process_time()))
-    }
+        return index
 
 
 def matches(pattern: str, line: str) -> bool:
@@ -184,8 +334,12 @@ def matches(pattern: str, line: str) -> bool:
     return text.endswith(tail) and len(text) - len(tail) >= index
 
 
-def _last_index(lines: list[str], first: int, end: int, predicate: Callable[[str], bool]) -> int:
-    return next((index for index in range(end - 1, first - 1, -1) if predicate(lines[index])), -1)
+def _time_limit(characters: int) -> float:
+    return REGEX_TIMEOUT_S * max(1, characters / 2**21)
+
+
+def _is_active(line: str) -> bool:
+    return not _COMMENT.match(line)
 
 
 def _line_ending(line: str) -> str:

@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.file_line import FileLineModule, FileLineParams
-from preflight.modules.support.inspection import ANY, PathState
+from preflight.modules.file_line import FileLineModule, FileLineParams, TextFile, with_content
+from preflight.modules.support.inspection import ANY
 from preflight.modules.windows.target_files import inspect_file
 
 
 class WindowsFileLine(FileLineModule):
     """Edits a line of a file that is read through PowerShell."""
 
-    def path(self, _params: FileLineParams, state: PathState) -> str:
-        """Return the full path as the target resolved it."""
-        return state.real_path
-
-    async def inspect(self, params: FileLineParams, ctx: TaskContext) -> PathState:
-        """Read the file."""
-        return await inspect_file(params.path, ANY, ctx)
+    async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
+        """Read the file, which is reported by its full path."""
+        file = await inspect_file(params.path, ANY, ctx)
+        return TextFile(file.real_path, await with_content(file, ctx), params)
 
 
 MODULE = WindowsFileLine()

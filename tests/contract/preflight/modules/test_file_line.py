@@ -7,6 +7,7 @@ import pytest
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
+from preflight.modules.support.line_edit import MAX_BYTES
 from tests.support.modules import Workbench
 
 
@@ -73,8 +74,8 @@ async def test_reports_files_that_cannot_be_edited(bench: Workbench, config: Pat
     ):
         with pytest.raises(ModuleError, match=message):
             await bench.check("file_line", path=str(path), line="x", after="[none]")
-    config.write_bytes(b"x\n" * 40_000)
-    with pytest.raises(ModuleError, match="larger than 64 KiB: use the 'file' module"):
+    config.write_bytes(b"x" * (MAX_BYTES + 1))
+    with pytest.raises(ModuleError, match="larger than 8 MiB: use the 'file' module"):
         await bench.check("file_line", path=str(config), line="y")
 
 
@@ -84,7 +85,7 @@ BLOCK = "# BEGIN PREFLIGHT BLOCK\n{}\n# END PREFLIGHT BLOCK\n"
 @pytest.mark.parametrize(
     ("before", "args", "after"),
     [
-        ("a=1\n#a=2\nb\n", {"regex": r"^#?a=\d$", "line": r"a=\1"}, "a=1\na=\\1\nb\n"),
+        ("a=1\n#a=2\nb\n", {"regex": r"^#?a=\d$", "line": r"a=\1"}, "a=\\1\n#a=2\nb\n"),
         ("a1\nb\na2\n", {"regex": r"\d$", "ensure": "absent"}, "b\n"),
         ("keep\ncd ${d}\n", {"regex": r"\${d}", "ensure": "absent"}, "keep\n"),
         ("cd ${dir}\n", {"regex": r"\${dir}", "replace": "/srv"}, "cd /srv\n"),
@@ -114,6 +115,14 @@ async def test_blocks_and_regular_expressions(bench, config, before, args, after
         ({"regex": "(", "line": "x"}, "not a valid regular"),
         ({"regex": "!", "replace": "!!"}, "on every run"),
         ({"regex": "!", "replace": r"\3"}, "replace is invalid"),
+        ({"regex": "(!)", "replace": r"\0"}, r"write \\g<0>"),
+        ({"regex": "!", "replace": r"C:\temp"}, "for each one in a path"),
+        ({"regex": "!", "replace": r"\\nas\films"}, "for each one in a path"),
+        ({"regex": "(!)", "line": r"\1=C:\x"}, "use replace instead of line"),
+        ({"regex": "(?P<a>!)", "line": r"\g<a>"}, "use replace instead of line"),
+        ({"regex": "\bBEGIN", "ensure": "absent"}, "backspace"),
+        ({"regex": "a", "replace": "b" * 200_000}, "larger than 8 MiB"),
+        ({"line": "x", "after": "[Seat:*]"}, "has no line matching"),
         ({"regex": "^(a|aa)+$", "line": "x"}, "simplify regex"),
         ({"line": "x", "validate": ["test", "-d", "%s"]}, "validation with test failed"),
     ],
@@ -125,3 +134,34 @@ async def test_refused_edit_keeps_the_file(bench, config, monkeypatch, args, mes
     with pytest.raises(ModuleError, match=message):
         await bench.apply("file_line", path=str(config), **args)
     assert config.read_text() == text
+
+
+async def test_diff_of_a_large_file_shows_the_changed_part(bench, config):
+    filler = f"; {'x' * 997}\n" * 4_000
+    config.write_text(f"a=1\n{filler}1\n2\n3\nb=1\n4\n5\n6\n{filler}")
+    result = await bench.converge("file_line", path=str(config), like="b=*", line="b=2")
+    part = "1\n2\n3\nb={}\n4\n5\n6\n"
+    assert result.changes == [Change(path=str(config), before=part.format(1), after=part.format(2))]
+    result = await bench.converge("file_line", path=str(config), regex=r"=\d", replace="=x")
+    assert result.changes == [Change(path=str(config), before="a=1\nb=2\n", after="a=x\nb=x\n")]
+    assert config.read_text() == f"a=x\n{filler}{part.format('x')}{filler}"
+
+
+@pytest.mark.parametrize(
+    ("content", "args", "warning"),
+    [
+        (b"a=1\na=2\n", {"like": "a=*", "line": "a=2"}, "line 1 matches too"),
+        (b"a=1\na=2\n", {"like": "a=*", "line": "a=2", "match": "last"}, None),
+        (b"#a=1\na=2\n", {"regex": "^#?a=", "line": "a=2"}, None),
+        (b"Match User b\n  A no\n", {"line": "Port 1"}, "line 3 applies only within a Match"),
+        (b"Match User b\n  A no\nMatch all\n", {"line": "Port 1"}, None),
+        (b"a=\nb=1\n", {"regex": r"^a=\s*\S*", "replace": "a=2"}, "continues past line 1"),
+        (b"a=\nb=1\n", {"regex": r"^a=\n.*", "replace": "a=2"}, None),
+        (b"a=1\n", {"regex": "^(a)=1", "replace": "$1=2"}, "$1 is written as text"),
+        (b"gr\xf6\xdfe=1\n", {"like": "größe=*", "line": "größe=2"}, "is not UTF-8"),
+    ],
+)
+async def test_warns_about_a_doubtful_edit(bench, config, content, args, warning):
+    config.write_bytes(content)
+    await bench.check("file_line", path=str(config), **args)
+    assert [warning in text for _, text in bench.lines] == ([True] if warning else [])

@@ -9,6 +9,7 @@ import pytest
 
 from preflight.modules.support.line_edit import LineEdit, matches
 
+SSHD = b"%s\nMatch User a\n  A no\nMatch User b\n"
 LIGHTDM = b"[LightDM]\n#greeter=x\n\n[Seat:*]\n#greeter=y\nautologin=bo\n[XDMCPServer]\ngreeter=z\n"
 
 
@@ -37,11 +38,23 @@ LIGHTDM = b"[LightDM]\n#greeter=x\n\n[Seat:*]\n#greeter=y\nautologin=bo\n[XDMCPS
         (b"x\ny\nx\n", {"line": "x", "absent": True}, b"y\n"),
         (b"x=1\ny\n#x=1\n", {"like": "x=*", "absent": True}, b"y\n#x=1\n"),
         (b"y\n\n", {"line": "x", "absent": True}, b"y\n\n"),
+        (b"A yes\n  A no\n", {"line": "A no", "regex": "^A "}, b"A no\n  A no\n"),
+        (b"  A no\n", {"line": "A no", "regex": "^A "}, b"  A no\nA no\n"),
+        (b"A yes\nA yes\nA no\n", {"line": "A no", "regex": "^A yes"}, b"A no\nA no\nA no\n"),
+        (SSHD % b"A yes", {"line": "A no", "like": "A *"}, SSHD % b"A no"),
+        (SSHD % b"#A yes", {"line": "A no", "like": "A *"}, SSHD % b"A no"),
+        (SSHD % b"B", {"line": "C", "before": "Match *", "match": "first"}, SSHD % b"B\nC"),
+        (b"[s*]\n[s1]\n", {"line": "x", "after": "[s*]"}, b"[s*]\nx\n[s1]\n"),
+        (b"[s1]\n", {"line": "x", "after": "[s*]"}, b"[s1]\nx\n"),
+        (b"a=1\r\nb\nc=1\r\n", {"regex": "=1$", "replace": "=2"}, b"a=2\r\nb\nc=2\r\n"),
+        (b"a\nb\n", {"regex": "^(?!#)", "replace": "#"}, b"#a\n#b\n"),
+        (b"a\n", {"regex": r"(?<!b\n)\Z", "replace": r"b\n"}, b"a\nb\n"),
+        (b"a=x\n", {"regex": "^(a=).*", "replace": r"\180\040b"}, b"a=80 b\n"),
     ],
 )
 def test_a_line_is_set_or_removed(text: bytes, edit: dict[str, str], after: bytes) -> None:
-    assert LineEdit(**edit).apply(text) == after
-    assert LineEdit(**edit).apply(after) == after
+    assert LineEdit(**edit).apply(text).content == after
+    assert LineEdit(**edit).apply(after).content == after
 
 
 @pytest.mark.parametrize(
@@ -54,7 +67,7 @@ def test_a_line_is_set_or_removed(text: bytes, edit: dict[str, str], after: byte
 )
 def test_edit_is_limited_to_its_section(line: str, like: str, changed: tuple[bytes, bytes]) -> None:
     edit = LineEdit(line=line, like=like, after="[Seat:*]")
-    assert edit.apply(LIGHTDM) == LIGHTDM.replace(*changed)
+    assert edit.apply(LIGHTDM).content == LIGHTDM.replace(*changed)
 
 
 def test_impossible_edit_raises() -> None:
@@ -62,12 +75,16 @@ def test_impossible_edit_raises() -> None:
         LineEdit(line="x=1", like="x=*", after="[b]").apply(b"[a]\nx=2\n")
     with pytest.raises(ValueError, match="is not a text file"):
         LineEdit(line="x").apply(codecs.BOM_UTF16_LE + b"a\0b")
+    with pytest.raises(ValueError, match="UTF-16 with a BOM"):
+        LineEdit(line="x").apply("a=1\n".encode("utf-16-le"))
+    with pytest.raises(ValueError, match="has no line matching"):
+        LineEdit(line="x", after="[Seat:*]").apply(b"[Seat:seat1]\n")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_file_keeps_its_encoding(encoding: str) -> None:
     edit = LineEdit(line="größe=2", like="größe=*")
-    assert edit.apply("größe=1\r\nx".encode(encoding)) == "größe=2\r\nx".encode(encoding)
+    assert edit.apply("größe=1\r\nx".encode(encoding)).content == "größe=2\r\nx".encode(encoding)
 
 
 def test_edit_is_idempotent() -> None:
@@ -78,11 +95,11 @@ def test_edit_is_idempotent() -> None:
         like, after = rng.choice(["", "a=*", "*b"]), rng.choice(["", "[s]", "*b"])
         edit = LineEdit(line=rng.choice(["a=1", "c"]), like=like, after=after)
         try:
-            once = edit.apply(text)
+            once = edit.apply(text).content
         except ValueError:
             assert after.strip("*") not in text.decode()
         else:
-            assert edit.apply(once) == once, (text, edit)
+            assert edit.apply(once).content == once, (text, edit)
 
 
 def test_asterisk_matches_any_text() -> None:
