@@ -101,6 +101,7 @@ class TaskContext:
     used_secrets: Collection[str] = ()  # names of the secrets in the task's params and templates
     run_has_secrets: bool = False
     item_index: int = 0
+    loop_notes: dict[str, object] = field(default_factory=dict[str, object])  # shared by all items
     item_output: Callable[[int], Output] | None = None
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state

@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import base64
-import hashlib
 import posixpath
 import re
 import secrets
 from collections.abc import Sequence
 from shlex import quote
-from typing import Annotated, Literal, NamedTuple
+from typing import Annotated, Literal, NamedTuple, cast
 
 import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
@@ -30,6 +28,7 @@ from preflight.modules.support.inspection import (
     read_path,
     too_large_error,
 )
+from preflight.modules.support.key_lines import KeyLine, parse_key_line
 from preflight.modules.support.params import (
     ControllerPath,
     Path_,
@@ -45,19 +44,19 @@ from preflight.modules.support.transfer.posix import PROLOGUE
 _User = Annotated[
     str, Meta(pattern=r"^[^-:\x00-\x1f][^:\x00-\x1f]*$", description="an account name")
 ]
-_KEY = re.compile(
-    r'(?:(?:"(?:\\"|[^"])*+"|[^\s"])++\s+)??'  # options
-    r"(?P<type>(?:ssh|ecdsa|sk|rsa)-\S+)\s+(?P<data>[A-Za-z0-9+/]+=*)(?:\s.*)?"
-)
-_MIN_KEY_BYTES = 32
 
-# Prints the primary group and the home. macOS has id -P instead of getent.
+# Prints the primary group, the home, and the home again if others may write to it. macOS has id -P
+# instead of getent.
 _ACCOUNT = r"""
 id -g -- "$user" >/dev/null 2>&1 || { echo "user $user not found: create it first" >&2; exit 1; }
 id -g -- "$user"
 { getent passwd "$user" || id -P "$user" || cat /etc/passwd; } 2>/dev/null |
   while IFS= read -r line; do
-    case $line in "$user":*) line=${line%:*}; printf '%s\n' "${line##*:}"; break ;; esac
+    case $line in "$user":*) line=${line%:*}; home=${line##*:} ;; *) continue ;; esac
+    printf '%s\n' "$home"
+    find -H "$home" -prune \( -perm -002 -o -perm -020 ! -group "$(id -g -- "$user")" \
+      -o ! -user "$user" ! -user 0 \) 2>/dev/null
+    break
   done
 """
 
@@ -108,7 +107,7 @@ class KeyFile(NamedTuple):
     """An account's key file, and the differences in its ``access`` rights.
 
     ``repair`` holds the platform's arguments for correcting those. ``home`` is set if the file is
-    at its default location on POSIX.
+    at its default location on POSIX, and ``is_home_shared`` if others may write to that.
     """
 
     path: str
@@ -116,6 +115,7 @@ class KeyFile(NamedTuple):
     access: Sequence[Change] = ()
     repair: Sequence[str] = ()
     home: str = ""
+    is_home_shared: bool = False
 
 
 class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
@@ -143,6 +143,20 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         """Return the key file."""
         return state.file.resources
 
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        """Check, and warn about what would keep the keys from working."""
+        result = await super().check(args, ctx)
+        params, state = await self.load(args, ctx), cast("KeyFile", result.state)
+        _expect_compatible_items(params, state, ctx)
+        if params.ensure == "present":
+            for key in _desired_keys(params):
+                if obstacle := key.obstacle():
+                    ctx.warn(f"{key.fingerprint} {obstacle}")
+        if state.is_home_shared:
+            hint = "correct its owner and mode with the 'directory' module"
+            ctx.warn(f"sshd ignores the keys while others may write to {state.home}: {hint}")
+        return result
+
     async def inspect(self, params: AuthorizedKeyParams, ctx: TaskContext) -> KeyFile:
         """Find and read the key file on a POSIX target."""
         if params.path is not None:
@@ -152,7 +166,7 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if params.ensure == "absent" and f"user {params.user} not found" in result.error_text:
             return KeyFile("", PathState())
         expect(result, "cannot find the key file")
-        gid, _, home = result.text.strip().partition("\n")
+        gid, home, shared = [*result.text.strip().split("\n"), "", ""][:3]
         if not home.startswith("/"):
             raise ModuleError(f"{params.user} has no home folder: set path")
         folder_path = posixpath.join(home, ".ssh")
@@ -168,7 +182,7 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
             raise ModuleError(f"the home folder {home} does not exist: create it first")
         access = Permissions(mode=0o700, owner=params.user).diff(folder_path, folder)
         access += Permissions(mode=0o600, owner=params.user).diff(path, file)
-        return KeyFile(path, file, access, [f"{params.user}:{gid}"], home)
+        return KeyFile(path, file, access, [f"{params.user}:{gid}"], home, bool(shared))
 
     def diff(self, params: AuthorizedKeyParams, state: KeyFile) -> Diff:
         """List the keys that differ, by their fingerprints."""
@@ -182,6 +196,7 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         self, params: AuthorizedKeyParams, state: KeyFile, _diff: Diff, ctx: TaskContext, /
     ) -> Applied[KeyFile]:
         """Write the file atomically."""
+        _expect_compatible_items(params, state, ctx)
         content, changes = _edit(params, state)
         if state.home:
             await _write_in_home(state, content if changes else state.file.content or b"", ctx)
@@ -206,56 +221,73 @@ async def _write_in_home(state: KeyFile, content: bytes, ctx: TaskContext) -> No
     expect(result, f"cannot write {state.path}")
 
 
+def _expect_compatible_items(params: AuthorizedKeyParams, state: KeyFile, ctx: TaskContext) -> None:
+    """Raise if an exclusive loop item would remove the keys of an earlier one.
+
+    All items are checked before any is applied, so this is known before the first change.
+    """
+    if params.ensure == "absent":
+        return
+    notes = ctx.loop_notes.setdefault(state.file.real_path or state.path, {})
+    items = cast("dict[int, tuple[bool, set[str]]]", notes)
+    items[ctx.item_index] = params.exclusive, {key.fingerprint for key in _desired_keys(params)}
+    earlier: set[str] = set()
+    for _, (exclusive, keys) in sorted(items.items()):
+        if exclusive and not earlier <= keys:
+            hint = "list all keys in one task, without for_each"
+            raise invalid(f"with exclusive, each item would remove the keys of the others: {hint}")
+        earlier |= keys
+
+
 def _is_comment(line: str) -> bool:
-    return line.strip()[:1] in ("", "#")
+    return line.removeprefix("\ufeff").strip()[:1] in ("", "#")
 
 
-def _fingerprint(line: str) -> str:
-    """Return the fingerprint that ssh-keygen prints, or "" if the line holds no complete key."""
-    match = _KEY.fullmatch(line.strip())
-    try:
-        data = base64.b64decode(match["data"]) if match else b""
-    except ValueError:
-        return ""
-    fields: list[bytes] = []
-    offset = 0
-    while offset < len(data):
-        start = offset + 4
-        offset = start + int.from_bytes(data[offset:start])
-        fields.append(data[start:offset])
-    if not match or offset != len(data) or len(data) < _MIN_KEY_BYTES:
-        return ""
-    if fields[0].decode("latin-1") != re.sub(r"^rsa-sha2-\d+$", "ssh-rsa", match["type"]):
-        return ""
-    return "SHA256:" + base64.b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
-
-
-def _desired_keys(params: AuthorizedKeyParams) -> dict[str, str]:
+def _desired_keys(params: AuthorizedKeyParams) -> list[KeyLine]:
+    """Return the task's lines. A key may occur several times, with different options."""
     text = "\n".join(params.key) if isinstance(params.key, list) else params.key or ""
-    if "PRIVATE KEY" in text or "PuTTY-User-Key" in text:
-        raise invalid("this is a private key: use the public one, from the .pub file")
-    keys: dict[str, str] = {}
-    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+    keys: dict[tuple[str, str], KeyLine] = {}
+    for number, line in enumerate(re.split(r"\r\n?|\n", text), 1):
         if _is_comment(line):
             continue
-        if "\0" in line or not (fingerprint := _fingerprint(line)):
-            hint = "expected 'ssh-ed25519 AAAA…'; for a file, use src"
-            raise invalid(f"line {number} is not a complete OpenSSH public key: {hint}")
-        if keys.setdefault(fingerprint, line) != line:
-            raise invalid(f"line {number} duplicates an earlier key: remove one")
+        key = None if "\0" in line else parse_key_line(line)
+        if key is None:
+            raise invalid(_explain_unreadable(text, number))
+        try:
+            if key.has_second_key:
+                raise ValueError("holds two keys: give each its own line, with | and not > in YAML")
+            if params.ensure == "present":
+                key.check()
+        except ValueError as exc:
+            raise invalid(f"line {number} {exc}") from exc
+        keys.setdefault((key.fingerprint, key.options), key)
     if not keys:
         raise invalid("no key was specified: add at least one")
-    return keys
+    obstacles = [key.obstacle() for key in keys.values()] if params.exclusive else [""]
+    if all(obstacles):
+        raise invalid(f"exclusive would leave no usable key: the first {obstacles[0]}")
+    return list(keys.values())
+
+
+def _explain_unreadable(text: str, number: int) -> str:
+    if "PRIVATE KEY" in text or "PuTTY-User-Key" in text:
+        return "this is a private key: use the public one, from the .pub file"
+    if "BEGIN SSH2 PUBLIC KEY" in text:
+        return "this key is in the SSH2 format: convert it with ssh-keygen -i -f FILE"
+    hint = "expected 'ssh-ed25519 AAAA…', after options without spaces; for a file, use src"
+    return f"line {number} is not a complete OpenSSH public key: {hint}"
 
 
 def _edit(params: AuthorizedKeyParams, state: KeyFile) -> tuple[bytes, list[Change]]:
     """Return the new content and its differences."""
-    old = (state.file.content or b"").decode("utf-8-sig", "surrogateescape")
+    old = (state.file.content or b"").decode("utf-8", "surrogateescape")
     if "\0" in old:
         message = f"{state.path} is not UTF-8, so sshd cannot read it: convert or remove it"
         raise ModuleError(message, obstacle=state.path)
     keys, ending = _desired_keys(params), "\r\n" if "\r\n" in old else "\n"
-    unwritten = {} if params.ensure == "absent" else dict(keys)
+    unwritten: dict[str, list[str]] = {key.fingerprint: [] for key in keys}
+    for key in keys if params.ensure == "present" else ():
+        unwritten[key.fingerprint].append(key.text)
     lines: list[str] = []
     changes: list[Change] = []
 
@@ -266,13 +298,16 @@ def _edit(params: AuthorizedKeyParams, state: KeyFile) -> tuple[bytes, list[Chan
             changes.append(Change(path=state.path, before=_display(before), after=_display(after)))
 
     for line in re.findall(r"[^\n]*\n|[^\n]+", old):
-        fingerprint = _fingerprint(line)
-        if not _is_comment(line) and (params.exclusive or fingerprint in keys):
-            replace(line.strip(), unwritten.pop(fingerprint, None))
+        key = parse_key_line(line)
+        wanted = unwritten.get(key.fingerprint) if key else None
+        if wanted is not None or (params.exclusive and not _is_comment(line)):
+            # sshd skips no other space, and no BOM.
+            replace(line.lstrip(" \t").rstrip(" \t\r\n"), wanted.pop(0) if wanted else None)
         else:
             lines.append(line if line.endswith("\n") else line + ending)
-    for line in unwritten.values():
-        replace(None, line)
+    for wanted in unwritten.values():
+        for line in wanted:
+            replace(None, line)
     content = "".join(lines).encode("utf-8", "surrogateescape")
     if len(content) > MAX_SHOWN_BYTES or (state.file.kind == "file" and state.file.content is None):
         raise too_large_error(state.path)
@@ -282,10 +317,9 @@ def _edit(params: AuthorizedKeyParams, state: KeyFile) -> tuple[bytes, list[Chan
 def _display(line: str | None) -> str | None:
     if line is None:
         return None
-    match, fingerprint = _KEY.fullmatch(line), _fingerprint(line)
-    if not (match and fingerprint):
+    if (key := parse_key_line(line)) is None:
         return "an unrecognized line"
-    return line.replace(match["data"], fingerprint).encode("utf-8", "replace").decode()
+    return line.replace(key.data, key.fingerprint).encode("utf-8", "replace").decode()
 
 
 BUILTIN = Builtin(

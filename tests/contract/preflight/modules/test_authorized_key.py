@@ -4,6 +4,7 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.modules import BUILTINS
 from tests.support.content import public_key
 from tests.support.stub_programs import first_on_path, write_program
 
@@ -35,6 +36,11 @@ async def test_adds_updates_and_removes_keys(bench, tmp_path):
         (ANNA[:72], "not a complete"),
         ("anna.pub", "use src"),
         ("BEGIN PRIVATE KEY", "private key"),
+        ("---- BEGIN SSH2 PUBLIC KEY ----", "ssh-keygen -i"),
+        (f"{ANNA} {BO}", "two keys"),
+        (ANNA + BO, "two keys"),
+        (f"from=192.0.2.1 {ANNA}", "malformed option"),
+        (f'expiry-time="20010101" {ANNA}', "no usable key"),
     ],
 )
 async def test_rejects_unusable_keys(bench, tmp_path, key, message):
@@ -43,6 +49,24 @@ async def test_rejects_unusable_keys(bench, tmp_path, key, message):
             "authorized_key", user="kiosk", path=str(tmp_path / "keys"), key=key, exclusive=True
         )
     assert not (tmp_path / "keys").exists()
+
+
+async def test_one_key_may_have_several_sets_of_options(bench, tmp_path):
+    lines = [f'from="192.0.2.1" {ANNA}', f'command="true" {ANNA}']
+    await bench.converge("authorized_key", user="kiosk", path=str(tmp_path / "keys"), key=lines)
+    assert (tmp_path / "keys").read_text().splitlines() == lines
+
+
+async def test_loop_items_never_remove_each_others_keys(bench, tmp_path):
+    module, file = BUILTINS["authorized_key"].module, tmp_path / "keys"
+    args = {"user": "kiosk", "path": str(file), "exclusive": True}
+    await module.check({**args, "key": ANNA}, bench.ctx.for_item(0))
+    await module.check({**args, "key": BO, "path": f"{file}2"}, bench.ctx.for_item(1))
+    with pytest.raises(ModuleError, match="list all keys in one task"):
+        await module.check({**args, "key": BO}, bench.ctx.for_item(2))
+    with pytest.raises(ModuleError, match="list all keys in one task"):
+        await module.apply({**args, "key": ANNA}, bench.ctx.for_item(0))
+    assert not file.exists()
 
 
 @pytest.fixture
@@ -93,3 +117,13 @@ async def test_edit_after_the_check_is_not_overwritten(bench, key_file):
     with pytest.raises(ModuleError, match="changed during the task"):
         await bench.apply("authorized_key", user="nobody", key=BO)
     assert (key_file.read_text(), os.listdir(key_file.parent)) == ("# revoked\n", [key_file.name])
+
+
+async def test_warns_about_keys_that_will_not_work(bench, tmp_path, key_file):
+    await bench.check("authorized_key", user="nobody", key=ANNA)
+    assert not bench.lines
+    tmp_path.chmod(0o777)
+    await bench.check("authorized_key", user="nobody", key=f'expiry-time="20010101" {ANNA}')
+    expired, shared = (text for _, text in bench.lines)
+    assert "has expired" in expired
+    assert f"others may write to {tmp_path}" in shared
