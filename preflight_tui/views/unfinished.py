@@ -3,23 +3,14 @@
 from __future__ import annotations
 
 from preflight.errors import Reason
-from preflight_tui.views.grid import Cell
+from preflight.plan.completed_tasks import is_done
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import APPEARANCES, State
 from preflight_tui.views.store import Store
 from preflight_tui.views.wording import pluralize
 
-_FINISHED = bytes(
-    [
-        State.ABSENT,
-        State.OK,
-        State.CHANGED,
-        State.WOULD_CHANGE,
-        State.IGNORED,
-        State.NOT_AS_APPROVED,
-    ]
-)
+_FINISHED = bytes([State.ABSENT, State.OK, State.CHANGED, State.WOULD_CHANGE, State.IGNORED])
 _RETRY_EXPLANATION = (
     "A new run executes the unfinished tasks, using the current playbook. Finished tasks count as "
     "satisfied and are not run again. Unfinished dependencies are included."
@@ -28,15 +19,18 @@ _RETRY_EXPLANATION = (
 
 def unfinished_columns(store: Store, row: int) -> list[int]:
     """Return the columns of a target's unfinished tasks, by the same rule as the engine."""
-    details, skipped = store.grid.details, int(State.SKIPPED)
     cells = store.grid.cells[row]  # large runs have 60,000 cells, so skip finished rows quickly
     if not cells.translate(None, _FINISHED):
         return []
+    details, has_refusal = store.grid.details, State.NOT_AS_APPROVED in cells
     return [
         column
         for column, state in enumerate(cells)
         if state not in _FINISHED
-        and not (state == skipped and _is_deliberate_skip(details.get((row, column))))
+        and not (
+            (cell := details.get((row, column)))
+            and is_done(cell.status, cell.reason, has_refusal=has_refusal)
+        )
     ]
 
 
@@ -94,10 +88,3 @@ def format_count(tasks: int, targets: int = 0) -> str:
 def remaining_hint(run_id: str, key: str) -> str:
     """Return a reminder that the partly retried run may have more unfinished tasks."""
     return f"run {plain(run_id)} may have unfinished tasks ({key})"
-
-
-def _is_deliberate_skip(skipped: Cell | None) -> bool:
-    """Return whether a task was skipped on purpose, such as by a condition or a tag."""
-    if skipped is None:
-        return False
-    return skipped.status == "skipped" and skipped.reason != Reason.DEPENDENCY_FAILED

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.events import decode
+from preflight.events import TaskFinished, decode, encode
 from preflight.plan.completed_tasks import Retry, done_tasks
 from preflight.request import Request, save_request
 from preflight_tui.console.feed.history import partly_retried_run
@@ -185,3 +185,22 @@ async def test_partial_retry_points_to_the_remaining_tasks(console: Opener, tmp_
     for paths in (["a", "b"], [""]):
         save_retry(*paths)
         assert not partly_retried_run(again)
+
+
+@pytest.mark.parametrize(
+    ("reasons", "unfinished"),
+    [
+        (["not-approved", "tag-filtered"], []),
+        (["not-approved", "not-as-reviewed", "not-approved", "tag-filtered"], [0, 1, 2]),
+    ],
+)
+def test_console_and_engine_agree_after_a_review(reasons: list[str], unfinished: list[int]) -> None:
+    events = [
+        TaskFinished(seq=index + 1, target="a", task=str(index), status="skipped", reason=reason)
+        for index, reason in enumerate(reasons)
+    ]
+    store = Store(EngineClock())
+    store.feed_all([encode(event) for event in events])
+    assert by_row(store).get(0, []) == unfinished
+    done = done_tasks(events)["a"]
+    assert [index for index in range(len(reasons)) if str(index) not in done] == unfinished

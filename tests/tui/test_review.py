@@ -181,7 +181,7 @@ async def test_retry_does_not_report_unapproved_changes_as_done(options):
     scene.close("web")
     scene.finish("refused", 3, ok=1)
     async with open_console(scene.lines, live=False, options=options, keys=("r",)) as console:
-        await console.sees("Nothing is left to retry: press 7 to review the unapproved changes.")
+        await console.sees("Retry 01 Configuration on web: not as approved", "7 review")
 
 
 async def test_abbreviated_command_can_be_viewed_in_full(options):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 from collections.abc import Callable, Collection
 from functools import partial
 from pathlib import Path
@@ -101,10 +102,10 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def _explain_shadowed_builtins(problems: list[Problem], plugins: Collection[str]) -> None:
-    """Explain "unknown key" problems that come from a plugin shadowing a built-in."""
+    """Explain each task key that is invalid because a plugin shadows the built-in of that name."""
     for problem in problems:
-        key = problem.pointer.rpartition("/")[2]
-        if key in plugins and key in BUILTINS and problem.message.startswith("unknown key"):
+        key = re.sub(r"^/tasks/\d+/", "", problem.pointer)
+        if key in plugins and key in BUILTINS:
             problem.message = f"{key} is a plugin here: write 'module: {key}', or rename the plugin"
 
 

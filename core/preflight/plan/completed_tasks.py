@@ -39,7 +39,7 @@ def task_statuses(events: Iterable[Event], earlier: Retry | None) -> dict[str, d
     for event in events:
         if isinstance(event, ItemFinished) and event.status == "ignored":
             with_failures.add((event.target, event.task))
-        elif isinstance(event, TaskFinished) and _is_done(event):
+        elif isinstance(event, TaskFinished) and is_done(event.status, event.reason):
             is_partial = event.status == "changed" and (event.target, event.task) in with_failures
             status = "partly_changed" if is_partial else event.status
             statuses.setdefault(event.target, {})[event.task] = status
@@ -64,22 +64,26 @@ def unfinished_tasks(
     return {target: tasks for target, tasks in unfinished.items() if tasks}
 
 
-def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:
-    """Return the keys of the completed tasks of each target.
+def is_done(status: str, reason: str, *, has_refusal: bool = False) -> bool:
+    """Return whether a retry leaves out a task that ended with this status and reason.
 
-    A skipped task counts as completed unless another task's failure caused the skip, or a review
-    refused a change on its target. The retry then enforces the same review again.
+    A skipped task is done unless a failure or a review caused the skip. If a review refused any
+    change on the target, the retry enforces that review again, also for the deselected tasks.
     """
+    if status != "skipped":
+        return status in _DONE
+    if reason == Reason.NOT_APPROVED:
+        return not has_refusal
+    return reason not in (Reason.DEPENDENCY_FAILED, Reason.NOT_AS_REVIEWED)
+
+
+def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:
+    """Return the keys of the completed tasks of each target."""
+    finished = [event for event in events if isinstance(event, TaskFinished)]
+    refused = {event.target for event in finished if event.reason == Reason.NOT_AS_REVIEWED}
     done: dict[str, list[str]] = {}
-    refused: set[str] = set()
-    for event in events:
-        if not isinstance(event, TaskFinished):
-            continue
-        if event.reason == Reason.NOT_AS_REVIEWED:
-            refused.add(event.target)
-        elif event.reason == Reason.NOT_APPROVED and event.target in refused:
-            continue  # it may depend on the refused task
-        elif _is_done(event):
+    for event in finished:
+        if is_done(event.status, event.reason, has_refusal=event.target in refused):
             done.setdefault(event.target, []).append(event.task)
     return done
 
@@ -104,8 +108,3 @@ def intersect_paths(paths: Sequence[str], bounds: Sequence[str]) -> list[str]:
 def covers(path: str, other: str) -> bool:
     """Return whether ``path`` equals or contains ``other``."""
     return path in ("", other) or other.startswith(path + "/")
-
-
-def _is_done(event: TaskFinished) -> bool:
-    skipped = event.status == "skipped" and event.reason != Reason.DEPENDENCY_FAILED
-    return skipped or event.status in _DONE

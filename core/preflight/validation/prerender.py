@@ -6,25 +6,24 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 import msgspec
+from jinja2 import UndefinedError
 
 from preflight.errors import PreflightError, Reason
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope, template_error
+from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
 from preflight.run.loop_items import loop_values
 
 _DIFFERS = "{{ target.name }}"  # placeholder for a variable that differs between targets
-_NEEDS_TARGET = "is known on the target only"
-_UNDEFINED = "is not defined"  # reported by undefined_vars instead
 
 
 class _Unavailable(dict[str, object]):
     """Stands in for data that is only available at run time; every access raises."""
 
     def _refuse(self, *_: object) -> NoReturn:
-        raise template_error(_NEEDS_TARGET)
+        raise PreflightError(Reason.UNKNOWN_VALUE, "is known on the target only")
 
     __getitem__ = __contains__ = __iter__ = __len__ = __call__ = _refuse
 
@@ -68,8 +67,8 @@ def _try_render(value: object, scope: Scope) -> object:
     try:
         return render(value, scope)
     except PreflightError as exc:
-        needs_run = exc.reason is Reason.UNKNOWN_VALUE or _NEEDS_TARGET in exc.message
-        if needs_run or _UNDEFINED in exc.message:
+        is_undefined = isinstance(exc.__cause__, UndefinedError)  # reported by undefined_vars
+        if is_undefined or exc.reason is Reason.UNKNOWN_VALUE:
             return value
         raise
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from preflight_tui.console.actions.review import retry_warning, review_hint
+from preflight_tui.console.actions.review import retry_warning
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
@@ -10,7 +10,6 @@ from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.summary import SummaryScreen
 from preflight_tui.views import unfinished
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.states import State
 
 
 def ask(app: Console) -> None:
@@ -78,9 +77,7 @@ def _can_retry(app: Console) -> bool:
             message = "The replay is still playing. Retry after it ends."
     elif not unfinished.has_unfinished(app.store):
         reason = "every task is done"
-        if app.store.grid.counts[State.NOT_AS_APPROVED]:
-            reason = f"{review_hint(app)} the unapproved changes"
-        elif rest := app.partly_retried_run():
+        if rest := app.partly_retried_run():
             reason = unfinished.remaining_hint(rest, key_name("screen.runs", app.key_overrides))
         message = f"Nothing is left to retry: {reason}."
     else:

@@ -68,6 +68,17 @@ class PermanentError(TargetUnreachable):
     """A failure that must not be retried: repeating a rejected login could lock the account."""
 
 
+class NotWinrmError(TargetUnreachable):
+    """The response is one that WinRM would not send."""
+
+    def __init__(self, config: WinrmConfig, detail: object) -> None:
+        super().__init__(f"the service at {config} is not WinRM: {detail}")
+
+
+class _EndlessResponseError(NotWinrmError, PermanentError):
+    pass
+
+
 class ResponseTooLargeError(Exception):
     """The response is larger than any that WinRM sends, and was not read to its end."""
 
@@ -89,7 +100,7 @@ def classify(exc: Exception, config: WinrmConfig, *, established: bool) -> Prefl
         case WinRMTransportError():
             return _classify_status(exc, config, established=established)
         case ResponseTooLargeError():
-            return PermanentError(not_winrm(config, detail))
+            return _EndlessResponseError(config, detail)
         case _ if established:
             return TransientError(f"a request to {config} failed: {detail}")
         case AuthenticationError() | PermissionError():
@@ -104,14 +115,9 @@ def classify(exc: Exception, config: WinrmConfig, *, established: bool) -> Prefl
         case requests.exceptions.RequestException() | OSError():
             return TargetOfflineError(_describe_network_error(exc, config))
         case ParseError() | ValueError():
-            return TargetUnreachable(not_winrm(config, detail))
+            return NotWinrmError(config, detail)
         case _:
             return TargetUnreachable(f"login at {config} failed: {detail}")
-
-
-def not_winrm(config: WinrmConfig, detail: object) -> str:
-    """Return the message for a response that WinRM would not send."""
-    return f"the service at {config} is not WinRM: {detail}"
 
 
 def _classify_fault(exc: WSManFaultError, config: WinrmConfig) -> PreflightError:
@@ -149,7 +155,7 @@ def _classify_status(
             f"{config} rejected the request without a reason, as it does with unencrypted ones: "
             "use auth: ntlm, kerberos or credssp, or https: true"
         )
-    return TargetUnreachable(not_winrm(config, f"HTTP {exc.code}"))
+    return NotWinrmError(config, f"HTTP {exc.code}")
 
 
 def _too_large(config: WinrmConfig) -> RequestTooLargeError:

@@ -20,12 +20,12 @@ from preflight.targets.winrm import envelopes
 from preflight.targets.winrm.config import WinrmConfig
 from preflight.targets.winrm.connection import Connection
 from preflight.targets.winrm.errors import (
+    NotWinrmError,
     OperationTimeoutError,
     PermanentError,
     RequestTooLargeError,
     ShellGoneError,
     TransientError,
-    not_winrm,
 )
 
 T = TypeVar("T")
@@ -149,7 +149,7 @@ class WinrmLink:
         try:
             return parse(response)
         except ValueError as exc:
-            raise TargetUnreachable(not_winrm(self._config, exc)) from exc
+            raise NotWinrmError(self._config, exc) from exc
 
     async def _delete_shell(self) -> None:
         shell, self._shell = self._shell, ""

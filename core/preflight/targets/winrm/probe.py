@@ -17,7 +17,7 @@ from preflight.targets.connect_steps import begin_step
 from preflight.targets.ssh.tcp import open_tcp
 from preflight.targets.winrm.client import CONNECT_S
 from preflight.targets.winrm.config import WinrmConfig, config_for
-from preflight.targets.winrm.errors import SOAP_FAULTS, PermanentError, classify, not_winrm
+from preflight.targets.winrm.errors import SOAP_FAULTS, NotWinrmError, PermanentError, classify
 
 
 @asynccontextmanager
@@ -45,7 +45,7 @@ async def probed_login(host: Host) -> AsyncGenerator[None]:
         no_response = isinstance(cause, RequestException) and not isinstance(cause, SSLError)
         if isinstance(cause, SOAP_FAULTS) and not isinstance(exc, PermanentError):
             begin_step("shell")  # only an authenticated request gets a fault
-        elif no_response or exc.message.startswith(not_winrm(config, "")):
+        elif no_response or isinstance(exc, NotWinrmError):
             begin_step("port", config)
         raise
 
