@@ -24,6 +24,7 @@ class Reason(StrEnum):
     TEMPLATE_ERROR = "template_error"
     UNKNOWN_VALUE = "unknown_value"
     SECRET_ERROR = "secret_error"
+    ASSERTION_FAILED = "assertion_failed"
     MODULE_ERROR = "module_error"
     TIMEOUT = "timeout"
     CANCELLED = "cancelled"

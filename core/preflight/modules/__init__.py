@@ -19,8 +19,10 @@ T = TypeVar("T")
 
 _FILES = (
     "archive",
+    "assert_",
     "authorized_key",
     "cron",
+    "debug",
     "directory",
     "download",
     "file",
@@ -32,6 +34,7 @@ _FILES = (
     "reboot",
     "service",
     "shell",
+    "stat",
     "symlink",
     "sync",
     "system_package",
@@ -51,6 +54,7 @@ _FILES = (
     "windows.winget_package",
 )
 """The built-in modules, named by their source files, in display order."""
+_FILE_OF = {file.removeprefix("windows.").removesuffix("_"): file for file in _FILES}
 
 RESERVED = frozenset(
     {
@@ -84,8 +88,7 @@ class _LazyMapping(Mapping[str, T]):
 
 
 def _import_file(name: str) -> ModuleType:
-    file = name if name in _FILES else f"windows.{name}"
-    return importlib.import_module(f"{__name__}.{file}")
+    return importlib.import_module(f"{__name__}.{_FILE_OF[name]}")
 
 
 @cache
@@ -98,7 +101,7 @@ def reference_text(name: str) -> str:
     return _import_file(name).__doc__ or ""
 
 
-BUILTINS = _LazyMapping((file.removeprefix("windows.") for file in _FILES), _import_builtin)
+BUILTINS = _LazyMapping(_FILE_OF, _import_builtin)
 
 
 def builtins_without(plugins: Collection[str]) -> Mapping[str, Builtin]:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
+from preflight.project.nested import as_dict
 from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
 from preflight.project.templating.results import OUTPUT_FIELDS, UNKNOWN, Result, Unavailable
 from preflight.project.templating.scope import Scope
@@ -34,6 +35,7 @@ class TaskResults:
     def __init__(self, spec: TaskSpec, scope: Scope, *, dry_run: bool) -> None:
         self.spec = spec
         self.commands: dict[int, ExecResult] = {}
+        self.readings: dict[int, dict[str, object]] = {}  # from a module that only reads
         self._scope = scope
         self._dry_run = dry_run
 
@@ -73,7 +75,12 @@ class TaskResults:
 
     def _fields(self, status: str, index: int) -> dict[str, object]:
         output = _output_fields(self.commands[index]) if index in self.commands else {}
-        return _status_fields(status) | output | self._unpredictable(status)
+        return (
+            _status_fields(status)
+            | output
+            | self.readings.get(index, {})
+            | self._unpredictable(status)
+        )
 
     def _unpredictable(self, status: str) -> dict[str, object]:
         """Return the fields that depend on an apply that a dry run left out."""
@@ -85,6 +92,24 @@ class TaskResults:
         if self.spec.tolerates_failure:
             names += ["changed", "failed"]
         return dict.fromkeys(names, UNKNOWN)
+
+
+class ReadingModule:
+    """Wraps a module that only reads, such as ``stat``, to capture what its check finds."""
+
+    def __init__(self, module: Module, results: TaskResults) -> None:
+        self._module = module
+        self._results = results
+
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        """Run the module's check."""
+        check = await self._module.check(args, ctx)
+        self._results.readings[ctx.item_index] = as_dict(check.state)
+        return check
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        """Run the module's apply."""
+        return await self._module.apply(args, ctx)
 
 
 class CommandModule:

@@ -27,7 +27,7 @@ from preflight.run.dry_run import changed_paths, classify_failure
 from preflight.run.locks import lock_resources, machine_id
 from preflight.run.loop_items import first_args
 from preflight.run.loop_run import FailedApply, LoopRun
-from preflight.run.results import CommandModule, TaskResults
+from preflight.run.results import CommandModule, ReadingModule, TaskResults
 from preflight.run.retries import RetryingModule
 from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.task_inputs import TaskInputs
@@ -182,6 +182,8 @@ class TaskRun:
         module = context.modules.get(spec.module)
         if spec.handles_result and spec.module in COMMAND_MODULES:
             module = CommandModule(module, self._results)
+        elif spec.read_only:
+            module = ReadingModule(module, self._results)
         if spec.retries:
             module = RetryingModule(module, spec.retries)
         folders = spec.folders(context.playbook.parent)

@@ -178,8 +178,10 @@ def _param_problems(task: TaskSpec) -> Iterator[Problem]:
 
 def _partial_param_problems(task: TaskSpec) -> Iterator[Problem]:
     """Validate the known params of a task whose other params are rendered at run time."""
+    builtin = BUILTINS[task.module]
+    params = task.params | dict.fromkeys(task.params.keys() & builtin.expressions, "{{ … }}")
     if has_template(task.params) and (
-        message := describe_violations(task.params, BUILTINS[task.module].params, templates=True)
+        message := describe_violations(params, builtin.params, templates=True)
     ):
         yield task.problem(message)
 

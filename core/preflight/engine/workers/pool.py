@@ -113,7 +113,8 @@ class WorkerHandle:
                 self._forward_event(message)
 
     def _forward_event(self, event: AnyEvent) -> None:
-        if isinstance(event, Diagnostic) and event.level != "error":  # show each notice once
+        if isinstance(event, Diagnostic) and event.level != "error" and not event.task:
+            # Every worker sends the notices about the run.
             if event.summary in self._context.shown_notices:
                 return
             self._context.shown_notices.add(event.summary)

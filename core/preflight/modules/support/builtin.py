@@ -53,7 +53,7 @@ class Builtin(NamedTuple):
     is_command: bool = False
     """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
     read_only: bool = False
-    """Whether it never changes anything, so that a retry may repeat it for its result."""
+    """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
     expressions: tuple[str, ...] = ()
     """The params written like ``when``. The module gets a map from each expression to its value."""
     in_bundle: Callable[[Path], Module] | None = None

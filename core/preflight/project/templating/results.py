@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
@@ -31,7 +32,7 @@ class Result(Mapping[str, object]):
     @classmethod
     def unknown(cls, name: str) -> Result:
         """Return the result of a task whose outcome cannot be predicted."""
-        return cls(name, dict.fromkeys((*STATUS_FIELDS, *OUTPUT_FIELDS, "results"), UNKNOWN))
+        return cls(name, defaultdict(lambda: UNKNOWN, dict.fromkeys(STATUS_FIELDS, UNKNOWN)))
 
     def __getitem__(self, key: str) -> object:
         value = self._fields[key]

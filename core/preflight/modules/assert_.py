@@ -1,0 +1,86 @@
+"""Fails unless conditions hold.
+
+It changes nothing, so it also runs in a dry run and needs no approval in a review.
+
+```yaml
+- name: Look for the films
+  stat: {path: /srv/films}
+  register: films
+- name: Check the machine
+  assert:
+    that:
+      - facts.os.family == 'linux'
+      - films.isdir
+    fail_msg: mount the disk with the films first
+```
+
+## In a dry run
+
+If the task reads a result while earlier changes are still to be applied, a false condition proves
+nothing. The task is then `ignored` instead of `failed`.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from preflight.errors import ModuleError, Reason
+from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE
+from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.project.nested import as_dict
+from preflight.project.templating.scope import Scope
+from preflight.project.templating.template import evaluate_condition
+
+
+class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    that: str | bool | list[str | bool]
+    """A [condition](../playbooks.md#conditions-when), or a list of them. They are evaluated in
+    order, up to the first that is false."""
+    fail_msg: Scalar | None = None
+    """Advice to show with the condition that is false."""
+    success_msg: Scalar | None = None
+    """The task's message if all hold."""
+
+
+def _bind(args: Args) -> AssertParams:
+    params = bind({**args, "that": list(as_dict(args.get("that")))}, AssertParams)
+    if not params.that:
+        raise invalid("that needs a condition")
+    return params
+
+
+class AssertModule:
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        params = _bind(args)
+        for condition, value in as_dict(args["that"]).items():
+            if isinstance(value, list | dict):  # a list of false conditions would count as true
+                raise invalid(
+                    f"{condition} is a list or a map: test its length, or list conditions"
+                )
+            # The value may come from the target, so it is tested as data.
+            if not evaluate_condition("value", Scope(item={"value": value})):
+                advice = "" if params.fail_msg is None else f": {as_text(params.fail_msg)}"
+                raise ModuleError(f"{condition} is false{advice}", Reason.ASSERTION_FAILED)
+        message = "all conditions hold" if params.success_msg is None else params.success_msg
+        return CheckResult(needs_change=False, message=as_text(message))
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)
+
+
+BUILTIN = Builtin(
+    AssertParams,
+    AssertModule(),
+    Requirements(runtimes=EVERYWHERE),
+    _bind,
+    category="checks",
+    ansible={
+        "assert": "{that: [facts.os.family == 'linux']}",
+        "fail": "{that: false, fail_msg: this machine is not supported}",
+    },
+    param_hints={"msg": "write `fail_msg: the reason`", "quiet": "remove it: success is quiet"},
+    read_only=True,
+    expressions=("that",),
+)

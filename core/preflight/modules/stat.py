@@ -1,0 +1,144 @@
+"""Reads the state of a path, for later tasks.
+
+It changes nothing, so it also runs in a dry run and needs no approval in a review. A dry run sees
+the path without the changes that earlier tasks would make.
+
+```yaml
+- name: Look for the licence
+  stat: {path: /etc/player/licence}
+  register: licence
+- name: Use the trial mode
+  when: not licence.exists
+  file_line: {path: /etc/player.conf, line: trial=yes}
+```
+
+## The result
+
+Links are followed. The task fails if it cannot tell whether the path exists, as in a folder that
+the account cannot enter. Each field is also available below `stat`, as in `licence.stat.exists`.
+
+| field | contents |
+| --- | --- |
+| `exists` | false for a missing path, and for a link that leads nowhere |
+| `isreg`, `isdir` | whether it is a regular file, or a directory |
+| `islnk` | whether the path itself is a symbolic link or a junction |
+| `size` | the number of bytes; only for a regular file |
+| `checksum` | its SHA-256; only for a regular file, and with `checksum: true` |
+| `mtime` | the last change, in seconds since 1970. On Windows, a link has its own time |
+| `mode`, `owner`, `group` | POSIX only: the mode as text such as `0644`, and the names |
+"""
+
+from __future__ import annotations
+
+from typing import Literal, Protocol
+
+import msgspec
+
+from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
+from preflight.interfaces.posix import FOLLOW, STAT
+from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.params import Path_, bind, quote_path, refuse_windows_path
+from preflight.modules.support.script_output import NEED, assign, expect, fields
+
+_INSPECT = r"""
+[ ! -L "$path" ] || echo link=true
+if [ ! -e "$path" ]; then
+  follow
+  while [ -n "$path" ] && [ "$path" != . ] && [ ! -e "$path" ]; do path=${path%/*}; done
+  [ ! -d "$path" ] || [ -x "$path" ] || { echo "$path: Permission denied" >&2; exit 1; }
+  exit 0
+fi
+permissions=$(stat_of "$path") || exit 1
+echo "permissions=$permissions"
+mtime=$({ stat -L -c %Y "$path" || stat -L -f %m "$path" || date -r "$path" +%s; } 2>/dev/null)
+[ -z "$mtime" ] || echo "mtime=$mtime"
+[ ! -d "$path" ] || { echo kind=directory; exit 0; }
+[ -f "$path" ] || { echo kind=other; exit 0; }
+echo kind=file
+ls -Lldn "$path" | { read -r _ _ _ _ size _ && echo "size=$size"; } || exit 1
+[ -n "$checksum" ] || exit 0
+if command -v shasum >/dev/null 2>&1 && ! command -v sha256sum >/dev/null 2>&1; then
+  sum=$(shasum -a 256 <"$path")
+else
+  need sha256sum
+  sum=$(sha256sum <"$path")
+fi || exit 1
+echo "checksum=${sum%% *}"
+"""
+
+
+class StatParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    path: Path_
+    """The file or folder on the target."""
+    checksum: bool = False
+    """`true` also computes the SHA-256 of a file."""
+
+
+class PathInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """What the target reports. A field is ``None`` if it does not apply."""
+
+    kind: Literal["missing", "file", "directory", "other"] = "missing"
+    link: bool = False
+    size: int | None = None
+    checksum: str | None = None
+    mtime: int | None = None
+    mode: str | None = None
+    owner: str | None = None
+    group: str | None = None
+
+
+class _Inspect(Protocol):
+    async def __call__(self, params: StatParams, ctx: TaskContext, /) -> PathInfo: ...
+
+
+async def _inspect_posix(params: StatParams, ctx: TaskContext) -> PathInfo:
+    refuse_windows_path("path", params.path)
+    variables = f"path={quote_path(params.path)} {assign(checksum=params.checksum)}"
+    script = NEED + STAT + FOLLOW + variables + _INSPECT
+    result = await ctx.exec(script, short=not params.checksum)
+    expect(result, f"cannot inspect {params.path}")
+    values = fields(result.text)
+    if permissions := values.get("permissions"):
+        mode, uid, gid, owner, group = permissions.split(":")
+        values["mode"] = f"{int(mode, 8):04o}"
+        values["owner"] = uid if owner in ("", "UNKNOWN") else owner
+        values["group"] = gid if group in ("", "UNKNOWN") else group
+    return msgspec.convert(values, PathInfo, strict=False)
+
+
+_INSPECTORS = ByRuntime[_Inspect](_inspect_posix, "stat", "inspect")
+
+
+class StatModule:
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        params = bind(args, StatParams)
+        info = await _INSPECTORS.of(ctx)(params, ctx)
+        details = msgspec.structs.asdict(info)
+        kind = details.pop("kind")
+        result = {
+            "exists": kind != "missing",
+            "isreg": kind == "file",
+            "isdir": kind == "directory",
+            "islnk": details.pop("link"),
+            **{name: value for name, value in details.items() if value is not None},
+        }
+        message = f"{params.path} {'exists' if result['exists'] else 'does not exist'}"
+        return CheckResult(needs_change=False, message=message, state={**result, "stat": result})
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)
+
+
+BUILTIN = Builtin(
+    StatParams,
+    StatModule(),
+    Requirements(runtimes=EVERYWHERE),
+    category="checks",
+    ansible={"stat": "{path: /etc/motd, checksum: true}"},
+    param_hints={
+        "get_checksum checksum_algorithm": "write `checksum: true` for the SHA-256",
+        "follow": "remove it: links are always followed, and the result has 'islnk'",
+    },
+    read_only=True,
+)

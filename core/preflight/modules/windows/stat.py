@@ -1,0 +1,14 @@
+"""``stat`` on Windows."""
+
+from __future__ import annotations
+
+import msgspec
+
+from preflight.interfaces.module import TaskContext
+from preflight.modules.stat import PathInfo, StatParams
+from preflight.modules.windows.support.scripted import run_check
+
+
+async def inspect(params: StatParams, ctx: TaskContext) -> PathInfo:
+    """Read the state of the path."""
+    return await run_check("stat", msgspec.structs.asdict(params), PathInfo, ctx)
