@@ -101,8 +101,10 @@ class TaskReview:
         """
         if not ctx.dry_run and self._approval is None:
             return
-        ctx.authorize = self._authorize_changes
         inputs, spec, module = self._inputs, self._inputs.spec, self._inputs.module
+        if spec.read_only and spec.module not in COMMAND_MODULES:
+            return  # it can neither change anything nor run the user's code
+        ctx.authorize = self._authorize_changes
         secrets: dict[str, None] = {}
         scope = inputs.scope
         digests = [self._definition(ctx)] if self._version >= 3 else self._version_2_definition(ctx)

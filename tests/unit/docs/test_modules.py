@@ -86,20 +86,3 @@ def test_trial_is_described_and_has_valid_params(name: str) -> None:
     for module, params in tasks:
         if not isinstance(params.get("content"), bytes):
             bind(params, BUILTINS[module].params)
-
-
-def test_links_lead_to_a_heading() -> None:
-    def anchors(page: Path) -> set[str]:
-        titles = re.findall(r"^#+ (.+)$", page.read_text(encoding="utf-8"), re.MULTILINE)
-        return {"", *(re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in titles)}
-
-    broken = [
-        f"{page.name}: {path}#{anchor}"
-        for page in DOCS.rglob("*.md")
-        for path, anchor in re.findall(
-            r"\]\(([\w./-]+\.md|(?=#))#?([\w-]*)\)", page.read_text(encoding="utf-8")
-        )
-        if not (target := page.parent / path if path else page).is_file()
-        or anchor not in anchors(target)
-    ]
-    assert broken == []

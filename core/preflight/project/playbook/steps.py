@@ -244,14 +244,12 @@ class StepReader:
 
         An expression is evaluated only if the earlier ones are true, so they can guard it.
         """
-        if isinstance(value, dict):
-            self.add_error(path, "must be an expression: put it in quotes")
         for text_path, text in texts_with_paths(path, value):
             if not text.lstrip().startswith("{{") or not check_template(text, names=names):
                 self.add_error(text_path, check_template(text, condition=True, names=names))
         templates: dict[str, object] = {}
         earlier: list[str] = []
-        for entry in as_list(value) if isinstance(value, list) else [value]:
+        for entry in [value] if isinstance(value, str | bool) else as_list(value):
             text = str(entry).strip() if isinstance(entry, str) else str(entry).lower()
             if text.startswith("{{"):
                 text = text.removeprefix("{{").removesuffix("}}").strip()
