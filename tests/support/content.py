@@ -82,6 +82,16 @@ def write_archive(path, entries):
     return str(path)
 
 
+def write_raw_zip(path, raw_name, *, system=0, extra=b""):
+    """Write a zip file with one entry, whose name is not flagged as UTF-8."""
+    info = zipfile.ZipInfo("@" * len(raw_name))
+    info.create_system, info.extra = system, extra
+    with zipfile.ZipFile(path, "w") as archive:
+        archive.writestr(info, b"1")
+    path.write_bytes(path.read_bytes().replace(info.filename.encode(), raw_name))
+    return str(path)
+
+
 def link(to):
     return {"type": tarfile.SYMTYPE, "linkname": to}
 

@@ -1,4 +1,44 @@
-"""The ``archive`` module: keep the content of a zip or tar file unpacked in a folder."""
+r"""Unpacks a zip, tar, tar.gz, tar.bz2 or tar.xz file.
+
+Each run compares the folder with the archive by content and restores what is missing or changed;
+other files stay. All files are verified before the first is moved into place.
+
+```yaml
+- name: Player
+  archive:
+    src: player-2.1.zip
+    dest: /opt/player
+    strip_components: 1
+    exclude: [__MACOSX, "*.pdb"]
+```
+
+## Differences from tar and unzip
+
+- No entry is ever written outside `dest`. An absolute name, `..` or an entry below a link refuses
+  the whole archive. Devices, links that may point outside, and all symbolic links on Windows must
+  be excluded.
+- An entry never replaces one of another kind, in `dest` or in the archive. It is also an error if
+  `strip_components` gives two files the same name, or if no entry is left.
+- New entries get the archive's mode, without setuid, setgid or write access for group and others.
+  Existing ones keep their [permissions](sync.md#permissions). Hard links become copies, and
+  modification times are not kept.
+- Names must be [legal on the target](../transfers.md#sources-and-names), and in a tar file UTF-8.
+  In a zip file, a name that is not UTF-8 is read as code page 437. A backslash separates folders
+  if the zip file was made on Windows, or if the target's file system forbids it in names.
+
+## Archives on the target
+
+The controller fetches each version of a `remote_src` once to examine it, also in a dry run, and
+remembers its index. The target then unpacks it with `tar`, `unzip` or .NET. If it cannot, as with
+tar on Windows, the files travel through the controller. On a slow line, prefer `src`.
+
+## Limits
+
+An archive may hold 100,000 entries and 1 TB, in folders up to 200 deep. A name may have 4,096
+characters, all names together 20 million, and a tar header 1 MiB.
+
+A check lists all of `dest`, so give an archive its own folder, or set `creates`.
+"""
 
 from __future__ import annotations
 
@@ -7,10 +47,12 @@ import posixpath
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
+from io import BytesIO
 from itertools import accumulate
 from pathlib import Path
 from shlex import quote
 from typing import Annotated, NamedTuple
+from zipfile import ZipFile, ZipInfo
 
 import msgspec
 from msgspec import Meta
@@ -23,6 +65,7 @@ from preflight.interfaces.sources import file_digest, hash_in_thread
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
     Account,
     ControllerPath,
@@ -55,6 +98,7 @@ from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.scratch import Scratch, run_abandonable, shared_scratch
 from preflight.modules.support.transfer.staging import Staging, disk_bytes, expect_space, folders_of
 from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Tree, without_excluded
+from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.symlink import REPLACE_LINK
 from preflight.modules.sync import expect_capacity, fill_digests
 
@@ -74,16 +118,25 @@ chmod -R u+rwX $unpacked
 
 
 class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``src`` is an archive on the controller, and ``remote_src`` one on the target."""
-
     dest: Path_
+    """The folder on the target. Created if missing."""
     src: ControllerPath | None = None
+    """An archive on the controller. It is unpacked there and the files that differ are sent, so
+    the target needs no unpacker."""
     remote_src: Path_ | None = None
+    """Instead of `src`: an archive on the target."""
     strip_components: Annotated[int, Meta(ge=0)] = 0
+    """The number of leading folders to remove from each name. As with `tar`, `./` counts as one,
+    and files that are not that deep are left out."""
     exclude: list[str] = []
+    """[Patterns](../transfers.md#excludes) for the names that remain. One without a slash also
+    matches stripped folders such as `__MACOSX`, unless that would leave nothing."""
     creates: Path_ | None = None
+    """A path, absolute or in `dest`, whose existence means that there is nothing to do."""
     owner: Account | None = None
+    """POSIX only: the owner of the entries, including links. Owners in the archive are ignored."""
     group: Account | None = None
+    """POSIX only: their group."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):
@@ -124,7 +177,6 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         return params
 
     def title(self, params: ArchiveParams) -> str:
-        """Return the destination."""
         return params.dest
 
     def resources(self, params: ArchiveParams, state: ArchiveState | None) -> Sequence[Resource]:
@@ -296,7 +348,7 @@ def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
     for source in index:
         path = source if has_backslashes else source.replace("\\", "/")
         stripped, name = split_name(path, params.strip_components)
-        if name:
+        if name and not excludes.match(name, is_folder=index[source].kind != "file"):
             entries.append(([part for part in stripped if part != "."], name, source))
     # A stripped folder such as __MACOSX can be excluded, but not the one that holds everything.
     wanted = [
@@ -395,9 +447,23 @@ async def _read_links(root: str, names: Sequence[str], ctx: TaskContext) -> dict
     return links
 
 
+def _trial(machine: Machine) -> Trial:
+    """A zip file in the temporary folder."""
+    packed, buffer = machine.path("archive.zip"), BytesIO()
+    with ZipFile(buffer, "w") as archive:
+        archive.writestr(ZipInfo("file.txt"), "1")
+    unpack = ("archive", {"remote_src": packed, "dest": machine.path("unpacked")})
+    return Trial([("file", {"dest": packed, "content": buffer.getvalue()}), unpack])
+
+
 BUILTIN = Builtin(
     ArchiveParams,
     ByRuntime(ArchiveModule(), "archive"),
     Requirements(runtimes=EVERYWHERE),
     sources=("src",),
+    category="files",
+    creates_files=True,
+    elevation=in_protected_folder("dest"),
+    ansible={"unarchive unzip": "{src: player.zip, dest: /opt/player}"},
+    trial=_trial,
 )

@@ -1,4 +1,24 @@
-"""The ``sync`` module: make a folder on the target match a source folder."""
+r"""Makes a folder match a source folder, comparing by content.
+
+[Folders and large files](../transfers.md) describes deletion, excludes, resuming and the limits.
+
+```yaml
+- name: Films
+  sync:
+    src: films
+    dest: /srv/kiosk/films
+    exclude: ["*.psd", drafts/]
+    delete: true
+```
+
+## Permissions
+
+Each file gets the permissions that [file](file.md) would give it. A new one inherits the default
+ACL of its folder, and the group of a setgid folder. One that replaces another keeps its owner and
+group if this account may, and without `mode` also its mode and ACL. On POSIX, ACLs need GNU `cp`.
+
+The diff shows no digest of a file that other users cannot read.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +38,7 @@ from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
     Account,
     ControllerPath,
@@ -44,23 +65,28 @@ from preflight.modules.support.transfer.tree import (
     walk_source,
     without_excluded,
 )
+from preflight.modules.support.trial import Machine, Trial
 from preflight.system.cancellation import unwrap_exception_group
 
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``src`` is a folder on the controller, and ``remote_src`` a folder or share on the target.
-
-    ``mode`` applies to files; ``owner`` and ``group`` to subfolders too.
-    """
-
     dest: Path_
+    """The folder on the target that receives the contents of the source. Created if missing."""
     src: ControllerPath | None = None
+    """A folder on the controller, searched like the `src` of [file](file.md)."""
     remote_src: Path_ | None = None
+    r"""Instead of `src`: a folder on the target, or a share such as `\\nas\films`."""
     exclude: list[str] = []
+    """[Patterns](../transfers.md#excludes) for what is neither copied nor deleted."""
     delete: bool = False
+    """Remove whatever the source does not have."""
     mode: Mode | int | None = None
+    """POSIX only: the mode of all files. Without it, a new file gets 0644, or 0755 if its source
+    is executable."""
     owner: Account | None = None
+    """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None
+    """POSIX only: their group."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):
@@ -92,7 +118,6 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         return params
 
     def title(self, params: SyncParams) -> str:
-        """Return the destination."""
         return params.dest
 
     def resources(self, params: SyncParams, state: SyncState) -> Sequence[Resource]:
@@ -255,6 +280,16 @@ async def fill_digests(tree: Tree, names: Sequence[str], ctx: TaskContext) -> No
         remember_digests(tree.root, current, ctx)
 
 
+def _trial(machine: Machine) -> Trial:
+    """A folder in the temporary folder."""
+    source = {"dest": machine.path("source/film.txt")}
+    sync = ("sync", {"remote_src": machine.path("source"), "dest": machine.path("copy")})
+    return Trial(
+        create=[("file", {**source, "content": "1"}), sync],
+        change=[("file", {**source, "content": "2"}), sync],
+    )
+
+
 BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
@@ -262,4 +297,9 @@ BUILTIN = Builtin(
     validate=bind_sync,
     sources=("src",),
     list_folder=list_source,
+    category="files",
+    creates_files=True,
+    elevation=in_protected_folder("dest"),
+    ansible={"copy robocopy synchronize": "{src: films, dest: /srv/films}"},
+    trial=_trial,
 )

@@ -1,10 +1,19 @@
+import hashlib
 import os
+import struct
+import subprocess
+import sys
 import tarfile
+import tracemalloc
+import zlib
 
 import pytest
 
 from preflight.errors import ModuleError
-from tests.support.content import link, write_archive
+from preflight.interfaces.digest_cache import save_digests
+from preflight.modules.support.transfer.scratch import shared_scratch
+from tests.support.content import link, write_archive, write_raw_zip
+from tests.support.folders import read_tree, write_tree
 from tests.support.stub_programs import first_on_path, write_program
 
 both_sources = pytest.mark.parametrize("source", ["src", "remote_src"])
@@ -113,3 +122,128 @@ async def test_corrects_the_owner_of_a_link_but_not_of_its_destination(bench, tm
     (dest / "extra").touch()
     await bench.converge("archive", **args, owner=65534)
     assert [(dest / name).lstat().st_uid for name in ("alias", "extra")] == [65534, 0]
+
+
+def unicode_path(raw_name, name):
+    data = struct.pack("<BL", 1, zlib.crc32(raw_name)) + name.encode()
+    return struct.pack("<HH", 0x7075, len(data)) + data
+
+
+@pytest.mark.parametrize(
+    ("raw_name", "fields", "expected"),
+    [
+        ("Köln".encode(), {"system": 3}, "Köln"),
+        ("Köln".encode("cp437"), {}, "Köln"),
+        (b"\x8f\xa8\xaa", {"extra": unicode_path(b"\x8f\xa8\xaa", "Пик")}, "Пик"),
+        (b"renamed", {"extra": unicode_path(b"first", "Пик")}, "renamed"),
+        (b"bin\\run", {}, "bin/run"),
+        (b"c:a\\x2db", {"system": 3}, "c:a\\x2db"),
+    ],
+)
+async def test_decodes_zip_names(bench, tmp_path, raw_name, fields, expected):
+    path = write_raw_zip(tmp_path / "a.zip", raw_name, **fields)
+    await bench.apply("archive", src=path, dest=str(tmp_path / "out"))
+    assert (tmp_path / "out" / expected).read_bytes() == b"1"
+
+
+async def test_ignores_the_index_of_an_earlier_release(bench, tmp_path):
+    path = write_archive(tmp_path / "a.zip", {"/": b"", "right": b""})
+    sha256 = hashlib.sha256((tmp_path / "a.zip").read_bytes()).hexdigest()
+    save_digests({"wrong": ('["directory",0,0,"",""]', "")}, "archive", sha256)
+    await bench.apply("archive", src=path, dest=str(tmp_path / "out"))
+    assert read_tree(tmp_path / "out") == {"right": b""}
+
+
+async def test_excludes_stripped_folders_except_the_last(bench, tmp_path):
+    entries = {"app/app": b"1", "app/logo": b"2", "__MACOSX/app/._logo": b"3"}
+    args = {"src": write_archive(tmp_path / "a.zip", entries), "strip_components": 1}
+    with pytest.raises(ModuleError, match="below the file 'app'"):
+        await bench.check("archive", **args, dest=str(tmp_path / "out"))
+    for exclude, names in (["__MACOSX"], ["app", "logo"]), (["._*", "app"], ["logo"]):
+        dest = tmp_path / str(len(exclude))
+        await bench.apply("archive", **args, dest=str(dest), exclude=exclude)
+        assert sorted(os.listdir(dest)) == names
+
+
+async def test_refuses_two_files_with_one_stripped_name(bench, tmp_path):
+    path = write_archive(tmp_path / "a.tar", {"a/x/f": b"1", "b/x/f": b"2", "b/y": b"3"})
+    args = {"src": path, "dest": str(tmp_path / "out"), "strip_components": 1}
+    with pytest.raises(ModuleError, match="to the same name"):
+        await bench.check("archive", **args)
+    await bench.apply("archive", **args, exclude=["x"])
+    assert read_tree(tmp_path / "out") == {"y": b"3"}
+
+
+@pytest.mark.parametrize(
+    ("entries", "message"),
+    [
+        ({f"{n}/" + "a/" * 2000: b"" for n in range(50)}, "more than 200 folders deep"),
+        ({f"{n}/" + f"{'a' * 19}/" * 199: b"" for n in range(99)}, "20000000 characters"),
+        ({"a": {"pax_headers": {"comment": "x" * 2_000_000}}}, "header of more than"),
+        (
+            {"a": {"pax_headers": {"GNU.sparse.map": "0,0", "GNU.sparse.size": "2" + "0" * 12}}},
+            "holds more",
+        ),
+    ],
+)
+async def test_refuses_an_excessive_archive_cheaply(bench, tmp_path, entries, message):
+    path = write_archive(tmp_path / "a.tar.gz", entries)
+    tracemalloc.start()
+    try:
+        with pytest.raises(ModuleError, match=message):
+            await bench.check("archive", src=path, dest=str(tmp_path / "out"))
+        assert tracemalloc.get_traced_memory()[1] < 50_000_000
+    finally:
+        tracemalloc.stop()
+
+
+async def test_hides_the_digests_of_private_entries(bench, tmp_path):
+    entries = {"key": {"mode": 0o600}, "none": {"mode": 0}, "public": {"mode": 0o644}}
+    entries |= {"safe": {"type": tarfile.DIRTYPE, "mode": 0o700}, "safe/pin": b"4711"}
+    path = write_archive(tmp_path / "a.tar", entries)
+    check = await bench.check("archive", src=path, dest=str(tmp_path / "out"))
+    shown = [change.path for change in check.redacted if "sha256" in change.after]
+    assert shown == [str(tmp_path / "out/public")]
+
+
+@both_sources
+async def test_removes_what_a_killed_unpacker_left(bench, tmp_path, source):
+    dest = write_tree(tmp_path / "out", {".preflight-partial/unpacked-1/a/b": b"1"})
+    (dest / ".preflight-partial/unpacked-1/a").chmod(0)
+    path = write_archive(tmp_path / "a.tar", {"film": b"1"})
+    await bench.converge("archive", **{source: path}, dest=str(dest))
+    assert read_tree(dest) == {"film": b"1"}
+
+
+async def test_unpacks_only_the_needed_files_on_the_controller(bench, tmp_path):
+    path = write_archive(tmp_path / "a.tar", {"film": b"1", "a.psd": b"2", "b.psd": b"22"})
+    sha256 = hashlib.sha256((tmp_path / "a.tar").read_bytes()).hexdigest()
+    async with shared_scratch(sha256) as scratch:
+        await bench.apply("archive", src=path, dest=str(tmp_path / "out"), exclude=["*.psd"])
+        assert list(read_tree(scratch.path).values()) == [b"1"]
+
+
+HOLD_SCRATCH = """
+import asyncio
+from preflight.modules.support.transfer.scratch import shared_scratch
+
+async def hold():
+    async with shared_scratch("key") as scratch:
+        print(scratch.path, flush=True)
+        input()
+
+asyncio.run(hold())
+"""
+
+
+@pytest.mark.slow
+async def test_removes_the_scratch_of_a_killed_run_only(bench, tmp_path):
+    args = {"src": write_archive(tmp_path / "a.tar", {"a": b""}), "dest": str(tmp_path / "out")}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([sys.executable, "-c", HOLD_SCRATCH], text=True, **pipes) as other:
+        folder = other.stdout.readline().strip()
+        await bench.check("archive", **args)
+        assert os.path.isdir(folder)
+        other.kill()
+    await bench.check("archive", **args)
+    assert not os.path.exists(folder)

@@ -1,20 +1,24 @@
 """``sync`` on POSIX, and the digests that it shares with ``file``."""
 
+import hashlib
 import os
 import shlex
 import subprocess
 
 import pytest
 
-from preflight.errors import ModuleError
+from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.support.content import LARGE_BYTES
 from preflight.modules.support.transfer.digests import known_digests, remember_digests
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.staging import staged_name
 from preflight.modules.support.transfer.tree import Entry, Tree
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
+from tests.support.stub_programs import first_on_path, write_program
 
 FILES = {"a.mp4": b"one", "-n/it's $(x) \\ é*": b"two", "-n/deep/empty": b"", "void": None}
 
@@ -201,6 +205,7 @@ async def test_small_and_nested_file_systems(bench, src, dest, task):
     [
         ("posix", ["a\nb"], "control character"),
         ("posix", ["é" * 128], "longer than 255"),
+        ("posix", ["a/" * 2050 + "a"], "longer than 4095"),
         ("caseless", ["é", "E\u0301"], "same file"),
         ("fat", ["a?"], "contains"),
         ("windows", ["a:b"], "contains"),
@@ -239,3 +244,92 @@ async def test_refuses_the_parent_of_a_missing_folder(bench, dest, task):
         await bench.apply("sync", **task | {"dest": f"{dest}/missing/.."})
     assert read_tree(dest) == {"a.mp4": b"old"}
     assert "follows a missing folder" in error.value.message
+
+
+@pytest.mark.parametrize("busybox", [False, pytest.param(True, marks=needs_busybox)])
+async def test_does_not_enter_excluded_folders(bench, dest, busybox, monkeypatch):
+    if busybox:
+        monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", "find", "stat", "date", "df"))
+    excluded = ["top", "en/Drafts", "en/a.tmp", "en/v1", "it's $x", ".preflight-partial/left"]
+    write_tree(dest, {f"{name}/x": b"" for name in (*excluded, "en/top", "é")})
+    patterns = ["/top", "drafts/", "en/*.tmp", "v[0-9]", "it's $x", "[!x][!n]"]
+    tree = await PosixFolders(bench.ctx).scan(str(dest), Excludes(patterns))
+    assert {name for name in tree.entries if name.endswith("/x")} == {"en/top/x", "é/x"}
+
+
+async def test_unreadable_folder_matters_only_if_it_would_change(
+    bench, src, dest, task, monkeypatch
+):
+    write_tree(dest, {"locked/x": b""}).joinpath("locked").chmod(0)
+    if os.getuid() == 0:
+        drop = "setpriv --bounding-set=-dac_override,-dac_read_search"
+        write_program(bench.folder / "bin/find", f'exec {drop} /usr/bin/find "$@"')
+        first_on_path(bench.folder / "bin", monkeypatch)
+    await bench.converge("sync", **task | {"delete": False})
+    copy = {"remote_src": str(dest), "dest": str(bench.folder / "copy")}
+    for args in (task, copy):
+        with pytest.raises(ModuleError, match="locked: Permission denied"):
+            await bench.check("sync", **args)
+    write_tree(src, {"locked/x": b""})
+    with pytest.raises(ModuleError, match="locked: Permission denied"):
+        await bench.check("sync", **task | {"delete": False})
+    (dest / "locked").chmod(0o700)
+
+
+async def test_hides_the_digests_of_private_files(bench, src, dest, task):
+    write_tree(dest, {"a.mp4": b"ONE", "-n": None})
+    (dest / "a.mp4").chmod(0o600)
+    (dest / "-n").chmod(0o750)
+    write_tree(src, {"public": b""})
+    check = await bench.check("sync", **task)
+    assert [change.path for change in check.redacted if "sha256" in str(change)] == [
+        f"{dest}/public"
+    ]
+    assert hashlib.sha256(b"one").hexdigest()[:32] in str(check.changes)  # a review binds these
+
+    write_tree(src, {f"{n}": b"" for n in range(210)})
+    before = await bench.check("sync", **task, mode="0600")
+    write_tree(src, {"a.mp4": b"two"})
+    after = await bench.check("sync", **task, mode="0600")
+    assert before.changes != after.changes
+    assert before.redacted == after.redacted
+    assert "sha256" not in str(after.redacted)
+
+
+async def test_removes_the_temporary_file_of_a_killed_run(bench, src, dest, task):
+    write_tree(dest, FILES | {"void/.preflight-moved": b"half"})
+    await bench.converge("sync", **task | {"delete": False})
+    assert read_tree(dest) == read_tree(src)
+
+
+async def test_refuses_a_very_deep_source(bench, src, task):
+    write_tree(src, {"a/" * 201: None})
+    with pytest.raises(ModuleError, match="more than 200 folders deep"):
+        await bench.check("sync", **task)
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can mount")
+async def test_failed_transfer_does_not_leave_the_disk_full(bench, src, dest):
+    disk = write_tree(dest, {"void": None}) / "void"
+    if subprocess.run(
+        ["mount", "-t", "tmpfs", "-o", "size=1m", "none", disk], check=False
+    ).returncode:
+        pytest.skip("mounting is not permitted")
+    try:
+        write_tree(bench.folder, {"many/" + str(n): b"1" for n in range(300)})
+        with pytest.raises(ModuleError, match="No space left for"):
+            await bench.check("sync", src="many", dest=str(disk))
+
+        growing = {"remote_src": str(src), "dest": str(disk)}
+        bench.ctx.checked_state = (await bench.check("sync", **growing)).state
+        write_tree(src, {"a.mp4": bytes(LARGE_BYTES)})
+        with pytest.raises(PreflightError, match="No space left"):
+            await bench.apply("sync", **growing)
+        assert read_tree(disk) == {}
+
+        write_tree(src, {"void/film": bytes(LARGE_BYTES)})
+        with pytest.raises(ModuleError, match="No space left"):
+            await bench.apply("sync", src="src", dest=str(dest))
+        assert read_tree(disk) == {}
+    finally:
+        subprocess.run(["umount", "--lazy", disk], check=True)
