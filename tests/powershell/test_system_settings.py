@@ -38,3 +38,27 @@ async def test_timezone(bench, machine):
         assert changes == ["time zone: UTC -> Tokyo Standard Time"]
     with pytest.raises(ModuleError, match="tzutil /l"):
         await bench.check("timezone", name="Asia/Tokyo")
+
+
+@pytest.mark.parametrize(
+    ("module", "params", "hive"),
+    [
+        ("hostname", {"name": "foyer"}, "SYSTEM"),
+        ("timezone", {"name": "Tokyo Standard Time"}, "SYSTEM"),
+        ("firewall_rule", {"name": "Web", "ports": 80}, "SYSTEM"),
+        ("service", {"name": "player", "execute": r"C:\player.exe"}, "SYSTEM"),
+        ("group", {"name": "media"}, "SAM"),
+        ("user", {"name": "guide"}, "SAM"),
+    ],
+)
+async def test_change_is_flushed(bench, machine, module, params, hive):
+    with machine.edit("registry") as registry:
+        registry[r"HKEY_LOCAL_MACHINE\SAM"] = {}
+    await bench.apply(module, **params)
+    assert machine["flushed_keys"] == {rf"HKEY_LOCAL_MACHINE\{hive}": True}
+
+
+@pytest.mark.parametrize(("ports", "warnings"), [("", 1), ("any", 0), (22, 0)])
+async def test_new_firewall_rule_without_limits_warns(bench, ports, warnings):
+    await bench.check("firewall_rule", name="OpenSSH", ports=ports)
+    assert sum("opens every port" in line for _, line in bench.output) == warnings

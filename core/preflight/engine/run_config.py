@@ -172,12 +172,11 @@ class ModuleSet:
 
     def get(self, name: str) -> Module:
         """Return a module by name. Raises ``PreflightError`` with ``unknown_module``."""
-        if name == "reboot" and self._reboot_journal is not None:
-            from preflight.modules.manual_reboot import ManualReboot  # only bundles need it
-
-            return ManualReboot(self._reboot_journal)
         if not self.is_plugin(name):
-            return BUILTINS[name].module
+            builtin = BUILTINS[name]
+            if builtin.in_bundle is not None and self._reboot_journal is not None:
+                return builtin.in_bundle(self._reboot_journal)
+            return builtin.module
         plugin = self._discovery.get(name)
         if plugin is None:
             raise PreflightError(Reason.UNKNOWN_MODULE, f"unknown module {name!r}")
@@ -194,5 +193,5 @@ class ModuleSet:
         if self.is_plugin(name):
             return Requirements(runtimes=EVERYWHERE)
         requires = replace(BUILTINS[name].requires, needs_elevation=_needs_elevation)
-        is_manual_reboot = name == "reboot" and self._reboot_journal is not None
-        return replace(requires, remote=False) if is_manual_reboot else requires
+        is_replaced = BUILTINS[name].in_bundle is not None and self._reboot_journal is not None
+        return replace(requires, remote=False) if is_replaced else requires

@@ -1,4 +1,41 @@
-"""The ``firewall_rule`` module, and its implementation for ufw and firewalld."""
+"""Opens or blocks ports in the firewall.
+
+An inbound `allow` rule without ports, addresses or a program opens everything. It gets a warning
+unless it says `ports: any`.
+
+```yaml
+- name: SSH from the office
+  firewall_rule: {name: SSH, ports: 22, remote_addresses: 192.0.2.0/24}
+```
+
+## On Linux
+
+The module uses firewalld (0.9 or later) if it is running, and otherwise ufw. The task describes the
+whole rule, so an omitted param returns to its default. `block` wins over `allow`.
+
+A change is refused if it would block the current SSH connection, or could remove its last
+permission. A local run protects the SSH session that it runs in, or else all open ones. The guard
+does not know about a VPN or tunnel that carries the connection.
+
+- **ufw** stores the name as the comment `preflight: NAME`. It holds only one entry for the same
+  traffic, so a hand-made one is replaced, as the diff shows. The module does not enable ufw or set
+  its default policy; while ufw is inactive, the task warns. The saved rules are compared, so a
+  direct change with `iptables` goes unnoticed.
+- **firewalld** gets one policy per rule, named `pf-` plus a hash, which applies to all zones. A
+  change reloads firewalld, which discards its unsaved settings. A rule cannot have both `ports` and
+  `remote_ports`. The policies have been tested with the configuration tools of firewalld 1.3, but
+  not with a running firewalld.
+
+## On Windows
+
+An existing rule is edited in place: it is enabled, gets the `action`, and keeps every other setting
+that the task does not name. The other defaults apply to new rules.
+
+If several rules have the name, the task edits those that match its `direction`, `protocol` and
+`program`, or else all of them. `ensure: absent` removes them all.
+
+An ICMP rule that changes its protocol loses its ICMP types, and is disabled during the edit.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +52,7 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.firewalls import firewalld, ufw
 from preflight.modules.support.firewalls.entries import (
     ALL_ADDRESSES,
@@ -24,8 +62,14 @@ from preflight.modules.support.firewalls.entries import (
     Firewall,
 )
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
-from preflight.modules.support.script_output import NEED, NO_TOOL, expect
-from preflight.modules.windows.firewall_rule import FirewallRuleParams, bind_firewall_rule
+from preflight.modules.support.script_output import NEED, NO_TOOL, expect, flush
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.modules.windows.firewall_rule import (
+    FirewallRuleParams,
+    bind_firewall_rule,
+    warn_of_open_ports,
+)
+from preflight.project.playbook.model import TaskSpec
 
 _INSPECT = f"""{NEED}
 ss -Htnp state established 2>/dev/null | awk '/"(sshd|dropbear)/ {{ print "session=" $4, $3 }}'
@@ -41,6 +85,7 @@ class Rule(NamedTuple):
 
     name: str
     entries: list[Entry]
+    opens_everything: bool = False
 
 
 class FirewallState(NamedTuple):
@@ -59,7 +104,8 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         if params.ensure == "absent":
             return Rule(params.name, [])
         refuse_windows_params(params, "program", "profiles")
-        settings = bind_firewall_rule(args).settings
+        desired = bind_firewall_rule(args)
+        settings = desired.settings
         ports = list(_port_ranges(str(settings.get("ports", "*"))))
         remote_ports = list(_port_ranges(str(settings.get("remote_ports", "*"))))
         networks = _networks(str(settings.get("remote_addresses", "*")))
@@ -68,10 +114,9 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
             Entry(params.action, params.direction == "inbound", protocol, *traffic)
             for traffic in product(ports, networks, remote_ports)
         )
-        return Rule(params.name, list(dict.fromkeys(entries)))
+        return Rule(params.name, list(dict.fromkeys(entries)), desired.opens_everything)
 
     def title(self, rule: Rule) -> str:
-        """Return the rule's name for messages."""
         return f"the firewall rule {rule.name}"
 
     def resources(self, _rule: Rule, _state: FirewallState) -> list[Resource]:
@@ -91,7 +136,12 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         sessions = re.findall(r"(\S+) (\d+) (\S+) (\d+)", variable.text)
         sessions = sessions or re.findall(r"(?m)^session=(\S+):(\d+) (\S+):(\d+)", result.text)
         connections = [Connection(*session) for session in sessions]
-        return FirewallState(backend(rule.name, result.text), connections)
+        firewall = backend(rule.name, result.text)
+        if rule.opens_everything:
+            warn_of_open_ports(rule.name, ctx)
+        if rule.entries and firewall.note:
+            ctx.warn("ufw is inactive, so its rules have no effect: allow SSH, then run ufw enable")
+        return FirewallState(firewall, connections)
 
     def diff(self, rule: Rule, state: FirewallState) -> Diff:
         """Compare the entries; raise if the change could prevent the next login."""
@@ -116,9 +166,9 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
     async def change(
         self, rule: Rule, state: FirewallState, _diff: Diff, ctx: TaskContext
     ) -> Applied[FirewallState]:
-        """Save and load the rule."""
         firewall, title = state.firewall, self.title(rule)
-        script = NEED + firewall.change_script(firewall.adapt(rule.entries))
+        script = firewall.change_script(firewall.adapt(rule.entries))
+        script = f"{NEED}(\n:\n{script}\n) || exit{flush('/etc')}"
         expect(await ctx.exec(script), f"cannot change {title}", prefer=("ERROR", "Error"))
         message = f"changed {title}{firewall.note}" if rule.entries else f"removed {title}"
         return Applied(message=message)
@@ -154,9 +204,30 @@ def _networks(addresses: str) -> Iterator[str]:
         yield from (str(net[0] if net.num_addresses == 1 else net) for net in networks)
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    params = task.params
+    is_outbound = params.get("direction") == "outbound" and params.get("ensure") != "absent"
+    if is_outbound and params.get("ports") and "remote_ports" not in params:
+        message = "ports are local, and an outbound connection usually has a random local port"
+        yield f"{message}: set remote_ports to match the destination"
+
+
+def _trial(machine: Machine) -> Trial | None:
+    """On Windows, a rule that blocks an unassigned port."""
+    if not machine.windows:
+        return None
+    named, rule = {"name": machine.name}, {"action": "block", "ports": 4}
+    return ensure_trial("firewall_rule", named, rule, {"ports": 6}, privileged=True)
+
+
 BUILTIN = Builtin(
     FirewallRuleParams,
     ByRuntime(LinuxFirewallRule(), "firewall_rule"),
     Requirements(runtimes=EVERYWHERE, root=True),
     bind_firewall_rule,
+    category="system",
+    elevation=ALWAYS,
+    lint=_lint,
+    ansible={"firewall_rule ufw firewalld": "{name: Web, ports: 80, protocol: tcp}"},
+    trial=_trial,
 )

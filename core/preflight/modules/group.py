@@ -1,4 +1,12 @@
-"""The ``group`` module: create, renumber and remove local groups."""
+"""Creates and removes a local group.
+
+To add members, use `groups` of [user](user.md).
+
+```yaml
+- name: Those who may change the films
+  group: {name: media}
+```
+"""
 
 from __future__ import annotations
 
@@ -14,8 +22,10 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.user import POSIX_NAME, AccountId, GroupName
 
 _INSPECT = """
@@ -28,12 +38,14 @@ echo "gid=$gid"
 
 
 class GroupParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The desired state of a group. ``system`` applies only when the group is created."""
-
     name: GroupName
+    """The group."""
     ensure: Literal["present", "absent"] = "present"
+    """An account's primary group and the built-in groups of Windows cannot be removed."""
     gid: AccountId | None = None
+    """The group ID. Existing files keep the old one. Not on Windows."""
     system: bool = False
+    """Gives a new group an ID from the system range. Not on Windows."""
 
 
 class Group(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,7 +67,6 @@ class GroupModule(PosixModule[GroupParams, Group]):
         return params
 
     def title(self, params: GroupParams) -> str:
-        """Return the group's name for messages."""
         return f"the group {params.name}"
 
     def resources(self, _params: GroupParams, _group: Group) -> list[Resource]:
@@ -63,11 +74,9 @@ class GroupModule(PosixModule[GroupParams, Group]):
         return [("accounts",)]
 
     def inspect_script(self, params: GroupParams, _ctx: TaskContext) -> str:
-        """Return the script that prints the fields of :class:`Group`."""
         return NEED + assign(name=params.name, new_gid=params.gid) + _INSPECT
 
     def parse(self, params: GroupParams, result: ExecResult) -> Group:
-        """Parse the script's output."""
         expect(result, f"cannot inspect {self.title(params)}")
         return msgspec.convert(fields(result.text), Group)
 
@@ -91,7 +100,6 @@ class GroupModule(PosixModule[GroupParams, Group]):
     async def change(
         self, params: GroupParams, group: Group, _diff: Diff, ctx: TaskContext
     ) -> Applied[Group]:
-        """Create, renumber or remove the group."""
         gid = "" if params.gid is None else f"-g {params.gid}"
         if params.ensure == "absent":
             verb, command = "removed", "groupdel"
@@ -99,13 +107,23 @@ class GroupModule(PosixModule[GroupParams, Group]):
             verb, command = "changed", f"groupmod {gid}"
         else:
             verb, command = "created", f"groupadd {gid} {'-r' if params.system else ''}"
-        script, title = f"{NEED}{command} -- {shlex.quote(params.name)}", self.title(params)
+        script = f"{NEED}{command} -- {shlex.quote(params.name)} || exit{flush('/etc')}"
+        title = self.title(params)
         state = await self.run_change(script, params, ctx, error=f"{title} could not be {verb}")
         return Applied(state=state, message=f"{verb} {title}")
+
+
+def _trial(machine: Machine) -> Trial:
+    """An empty group."""
+    return ensure_trial("group", {"name": machine.name}, {}, {}, privileged=True)
 
 
 BUILTIN = Builtin(
     GroupParams,
     ByRuntime(GroupModule(), "group"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
+    category="accounts",
+    elevation=ALWAYS,
+    ansible={"group": "{name: media}"},
+    trial=_trial,
 )

@@ -1,4 +1,22 @@
-"""The ``hostname`` module: set the machine's name and keep it resolvable."""
+"""Sets the machine's name.
+
+```yaml
+- name: Name it as in the inventory
+  hostname: {name: "{{ target.name }}"}
+```
+
+## On Linux
+
+The name applies at once and is saved in `/etc/hostname`. Unless `/etc/hosts` lists it already, it
+replaces the old name on the line for `127.0.1.1`, which is added if necessary. Other lines and
+aliases are kept. If cloud-init manages the name or that file, turn that off, or a boot may undo the
+change.
+
+## On Windows
+
+The name applies after a [reboot](reboot.md). The module takes no credentials for renaming a domain
+member.
+"""
 
 from __future__ import annotations
 
@@ -13,8 +31,9 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 _HostName = Annotated[
@@ -57,14 +76,13 @@ export hosts_line
 ' /etc/hosts
 [ ! -d /run/systemd/system ] || hostnamectl --static --transient set-hostname "$name"
 grep -qsxF "$name" /etc/hostname || rewrite /etc/hostname echo "$name"
-[ "$(uname -n)" = "$name" ] || hostname "$name"
+[ "$(uname -n)" = "$name" ] || hostname "$name" || exit 1
 """
 
 
 class HostnameParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The name of the machine."""
-
     name: _HostName
+    """Up to 64 letters, digits, hyphens and dots. On Windows, up to 15, without dots."""
 
 
 class HostNames(msgspec.Struct, frozen=True, kw_only=True):
@@ -80,11 +98,9 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
     """Sets the host name, through systemd if that is running."""
 
     def bind(self, args: Args) -> HostnameParams:
-        """Validate the params."""
         return bind(args, HostnameParams)
 
     def title(self, _params: HostnameParams) -> str:
-        """Return the subject of messages."""
         return "the host name"
 
     def resources(self, _params: HostnameParams, _names: HostNames) -> list[Resource]:
@@ -92,11 +108,9 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         return [path_resource("/etc/hostname"), path_resource("/etc/hosts")]
 
     def inspect_script(self, params: HostnameParams, _ctx: TaskContext) -> str:
-        """Return the script that prints the fields of :class:`HostNames`."""
         return NEED + assign(name=params.name) + _INSPECT
 
     def parse(self, _params: HostnameParams, result: ExecResult) -> HostNames:
-        """Parse the script's output."""
         expect(result, "cannot inspect the host name")
         return msgspec.convert(fields(result.text), HostNames)
 
@@ -113,7 +127,7 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
     ) -> Applied[HostNames]:
         """Edit /etc/hosts first, so that a retry still knows which name to remove from it."""
         line = _new_hosts_line(params.name, names)
-        script = NEED + assign(name=params.name, hosts_line=line) + _CHANGE
+        script = NEED + assign(name=params.name, hosts_line=line) + _CHANGE + flush("/etc")
         state = await self.run_change(script, params, ctx, error="cannot set the host name")
         return Applied(state=state, message=f"set the host name to {params.name}")
 
@@ -140,4 +154,7 @@ BUILTIN = Builtin(
     HostnameParams,
     ByRuntime(HostnameModule(), "hostname"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
+    category="system",
+    elevation=ALWAYS,
+    ansible={"hostname": "{name: foyer}"},
 )

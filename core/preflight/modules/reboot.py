@@ -1,6 +1,27 @@
-"""The ``reboot`` module: reboot the target and confirm it by the kernel's boot ID.
+r"""Restarts the target, and waits until it is back.
 
-The controller's own machine is never rebooted, whichever transport leads to it.
+By default it restarts only if the system requires that, whereas Ansible's `reboot` always does.
+It never restarts the machine that preflight runs on; in a [bundle](../bundles.md#restarts) it asks
+the operator to.
+
+```yaml
+- name: Boot setting
+  file: {dest: /etc/panel.conf, content: "rotate=90\n"}
+- name: Restart
+  on_change: [Boot setting]
+  reboot: {condition: always}
+```
+
+## On Linux
+
+The task ends when the kernel's boot ID has changed. If the system cannot say whether it requires a
+restart, `if_needed` warns and does nothing.
+
+## On Windows
+
+The task ends when the boot time has changed and Windows has reached the logon screen (the registry
+key `Winlogon\AutoLogonChecked` exists). Installing updates can take longer than the default
+`timeout`. A shutdown or restart that is counting down is cancelled and replaced.
 """
 
 from __future__ import annotations
@@ -8,7 +29,7 @@ from __future__ import annotations
 import asyncio
 import shlex
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -20,9 +41,13 @@ from preflight.events import Change
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind
 from preflight.modules.support.script_output import NEED, assign, error_summary, expect, fields
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import Duration, parse_duration
+from preflight.system.atomic import atomic_write
+from preflight.system.boot import boot_id as local_boot_id
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 NOTIFIERS = tuple(
@@ -32,6 +57,7 @@ NOTIFIERS = tuple(
 """The hooks that create Debian's reboot-required flag when a kernel is installed."""
 
 _Seconds = Annotated[int, Meta(ge=1, description="a positive number of seconds")]
+_DONE = "done"
 _PROBE_S = 20.0  # timeout for one probe of a machine that is shutting down or booting
 _CONNECTION_ERRORS = (Reason.UNKNOWN_OUTCOME, Reason.TARGET_UNREACHABLE, Reason.TARGET_ERROR)
 """Connection errors that are expected once the reboot has been requested."""
@@ -77,21 +103,22 @@ compare_kernels() {
   fi
 }
 if command -v needs-restarting >/dev/null 2>&1; then query needs-restarting
-elif command -v dnf >/dev/null 2>&1; then query dnf needs-restarting
-elif ! command -v apt-get >/dev/null 2>&1; then echo "unknown=the target has neither apt nor dnf"
-else
+elif command -v apt-get >/dev/null 2>&1; then
   for notifier in $notifiers; do [ -e "$notifier" ] && exit 0; done
   compare_kernels
+elif command -v dnf >/dev/null 2>&1; then query dnf needs-restarting
+else echo "unknown=the target has neither apt nor dnf"
 fi
 exit 0
 """
 
 
 class RebootParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The reboot condition, and the time (a duration or seconds) the target has to come back."""
-
     condition: Literal["always", "if_needed"] = "if_needed"
+    """`if_needed` restarts only when the system [requires it](../posix-targets.md). A task with
+    `on_change` gets a warning unless it states its condition."""
     timeout: Duration | _Seconds = "5m"
+    """The maximum time for the restart. The task also fails if the target never shuts down."""
 
     @property
     def timeout_s(self) -> float:
@@ -127,6 +154,7 @@ class RebootModule:
         if params.condition == "if_needed" and not cause:
             if unknown := status.get("unknown"):
                 message = f"cannot determine whether a reboot is needed: {unknown}"
+                ctx.warn(message)
                 return CheckResult(needs_change=False, message=message)
             return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {cause or 'always asked for'}"
@@ -154,8 +182,8 @@ class RebootModule:
 
         async def read() -> str:
             result = await ctx.exec(f"cat {shlex.quote(self._boot_id)}", short=True)
-            if boot_id := result.text.strip():
-                return boot_id
+            if current := result.text.strip():
+                return current
             raise TargetError(error_summary(result))
 
         await wait_for_boot(read, before.__ne__, params, start=start, poll_s=self._poll_s)
@@ -173,6 +201,51 @@ class RebootModule:
             message = "cannot reboot the machine that preflight runs on: use another controller"
             raise ModuleError(message, Reason.UNSUPPORTED_ON_RUNTIME)
         return status
+
+
+class ManualReboot:
+    """The module in a bundle, whose engine runs on the machine that must restart.
+
+    The task records the current boot and fails, which stops the run. After the operator has
+    restarted the machine, the next run sees a new boot and continues.
+
+    The ``journal`` file maps each task key to the boot in which the task asked, or to ``done``.
+    """
+
+    def __init__(self, journal: Path) -> None:
+        self._journal = journal
+
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        """Report whether a restart is needed, or was requested and is not yet confirmed."""
+        params = bind(args, RebootParams)
+        requested_in = self._read().get(ctx.task)
+        if requested_in == _DONE:
+            return CheckResult(needs_change=False, message="already restarted", needs_restart=False)
+        if requested_in or params.condition == "always":
+            return CheckResult(
+                needs_change=True, message="would wait for a manual restart", needs_restart=True
+            )
+        return await ByRuntime(RebootModule(allow_local=True), "reboot").check(args, ctx)
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        """Succeed if the machine restarted since the request. Otherwise, raise to request it."""
+        journal = self._read()
+        try:
+            restarted = ctx.task in journal and journal[ctx.task] != local_boot_id()
+            journal[ctx.task] = _DONE if restarted else local_boot_id(create=True)
+            atomic_write(self._journal, msgspec.json.encode(journal), durable=True)
+        except OSError as exc:
+            raise ModuleError(f"cannot record the pending restart: {exc}") from exc
+        if not restarted:
+            message = "restart this machine, then apply the bundle again"
+            raise ModuleError(message, Reason.REBOOT_REQUIRED)
+        return ApplyResult(message="the machine was restarted", needs_restart=False)
+
+    def _read(self) -> dict[str, str]:
+        try:
+            return msgspec.json.decode(self._journal.read_bytes(), type=dict[str, str])
+        except (OSError, msgspec.MsgspecError):
+            return {}
 
 
 async def wait_for_boot(
@@ -215,8 +288,21 @@ def _own_boot_id() -> str:
         return ""
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    is_triggered = task.on_change or (task.reads and task.when is not None)
+    if is_triggered and "condition" not in task.params:
+        problem = "by default, reboot restarts only if the system itself requires it"
+        yield f"{problem}: write condition: always, or condition: if_needed if that is meant"
+
+
 BUILTIN = Builtin(
     RebootParams,
     ByRuntime(RebootModule(), "reboot"),
     Requirements(runtimes=EVERYWHERE, root=True, remote=True),
+    category="system",
+    elevation=ALWAYS,
+    lint=_lint,
+    ansible={"reboot": "{condition: always}"},
+    param_hints={"reboot_timeout": "write a duration, such as 'timeout: 10m'"},
+    in_bundle=ManualReboot,
 )

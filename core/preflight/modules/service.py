@@ -1,9 +1,35 @@
-"""The ``service`` module: start, stop, enable and mask systemd units."""
+"""Starts, stops and enables a systemd unit or a Windows service.
+
+```yaml
+- name: The player runs, now and after a boot
+  service: {name: player, state: running, startup_type: automatic}
+```
+
+## On Linux
+
+- A failed unit counts as stopped. An alias stands for its unit.
+- A `static` or `indirect` unit can't be `automatic`; it counts as `manual`.
+- A masked unit starts only if the task has a `startup_type`.
+- A unit whose file is in `/etc/systemd/system` can't be masked: `disabled` is refused before
+  anything is stopped.
+- A started service must still be running one second later. Otherwise the task fails, with the
+  journal in its output.
+- `restarted` runs a `oneshot` unit, waits for its end, and fails if the unit fails.
+- If a running unit's file or drop-ins have changed, systemd is reloaded and the task reports a
+  change. A timer then uses its new schedule; a service keeps its old process until it is
+  `restarted`.
+
+## On Windows
+
+`name` is the service name or the display name, and `disabled` is the startup type Disabled. `user`
+and `reloaded` are refused.
+"""
 
 from __future__ import annotations
 
 import posixpath
 import re
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -17,9 +43,19 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
-from preflight.modules.support.script_output import NEED, assign, error_summary, expect, fields
+from preflight.modules.support.script_output import (
+    NEED,
+    assign,
+    error_summary,
+    expect,
+    fields,
+    flush,
+)
+from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.user import AccountName
+from preflight.project.playbook.model import TaskSpec
 
 ServiceName = Annotated[
     str, Meta(pattern=r"^[^\s/\x00-][^/\x00]*$", description="the name of a unit or a service")
@@ -34,10 +70,22 @@ _OTHER_UNITS = tuple(
 _AS_USER = r"""
 need systemctl runuser getent
 uid=$(id -u -- "$user") || exit 1
-if [ ! -S "/run/user/$uid/systemd/private" ]; then
-  echo "$user has no running systemd: log that user in, or run loginctl enable-linger $user" >&2
-  exit 1
-fi
+# A login or "loginctl enable-linger" only queues the start of the manager.
+waited=0
+while [ ! -S "/run/user/$uid/systemd/private" ]; do
+  if [ "$waited" -ge 300 ]; then
+    echo "the systemd of $user is still starting: see systemctl status user@$uid" >&2
+    exit 1
+  fi
+  if ! systemctl show -p Job,ActiveState "user@$uid.service" |
+    grep -q -e '^Job=[1-9]' -e '^ActiveState=activating'; then
+    [ ! -S "/run/user/$uid/systemd/private" ] || break
+    echo "$user has no running systemd: log that user in, or run loginctl enable-linger $user" >&2
+    exit 1
+  fi
+  sleep 1
+  waited=$((waited + 1))
+done
 home=$(getent passwd "$user" | cut -d: -f6)
 admin_units=${home%/}/.config/systemd/user
 other_units="/etc/systemd/user /etc/xdg/systemd/user ${home%/}/.local/share/systemd/user"
@@ -84,6 +132,7 @@ systemctl "$verb" -- "$unit" || fail
 # systemd reports most services as started once it has forked. With Restart=, a service that crashed
 # may be active again already, but then it has a new invocation ID.
 _CONFIRM_RUNNING = """
+[ "$(systemctl show -p Type -- "$unit")" != Type=oneshot ] || exit 0  # new since the reload
 invocation=$(systemctl show -p InvocationID -- "$unit")
 sleep 1
 if ! state=$(systemctl is-active -- "$unit"); then
@@ -100,6 +149,7 @@ file=$(readlink "$admin_units/$unit" 2>/dev/null)
 systemctl disable -- "$unit" || exit 1
 if [ -n "$file" ] && [ ! -L "$admin_units/$unit" ]; then systemctl link -- "$file" || exit 1; fi
 """
+_FLUSH = flush('"$admin_units"')
 _RUNNING = ("active", "reloading", "refreshing")
 _NOT_RUNNING = ("inactive", "failed")
 # For each startup_type, the results of "systemctl is-enabled" that satisfy it, the usual one first.
@@ -111,22 +161,31 @@ _STARTUP_STATES = {
 
 
 class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The desired state of a service.
-
-    ``automatic`` means enabled, ``manual`` not enabled, and ``disabled`` masked.
-    ``state: disabled`` stops and masks the unit. ``state: restarted`` restarts it on every run,
-    and ``reloaded`` reloads it. ``user`` selects that account's own service manager.
-    """
-
     name: ServiceName
+    """The unit or service. `.service` may be left out."""
     state: Literal["running", "restarted", "reloaded", "stopped", "disabled"] | None = None
+    """`disabled` means stopped and masked. `restarted` and `reloaded` start a stopped unit and act
+    on every run, so give the task an
+    [`on_change`](../playbooks.md#run-a-task-only-after-a-change)."""
     startup_type: Literal["automatic", "manual", "disabled"] | None = None
+    """`automatic` means enabled, `manual` not enabled, and `disabled` masked, so that nothing can
+    start it."""
     user: AccountName | None = None
+    """Manages a unit of this account's own systemd (`systemctl --user`). The task still needs root,
+    and the account must be logged in or [lingering](../modules.md#tasks-without-a-module). The task
+    waits up to five minutes for a systemd that is starting."""
     ensure: Literal["present", "absent"] = "present"
+    """Windows only: `absent` stops and removes the service."""
     execute: str = ""
+    """Windows only: the program, which must be written as a service. A missing service is created,
+    by default as `automatic`. A running one uses a new command once it is `restarted`."""
     arguments: str | None = None
+    """Windows only: the arguments of `execute`."""
     display_name: str = ""
+    """Windows only: the name in the list of services."""
     run_as: str = ""
+    """Windows only: `SYSTEM` (the default for a new service), `LOCAL SERVICE` or `NETWORK
+    SERVICE`."""
 
     def __post_init__(self) -> None:
         if self.arguments is not None and not self.execute:
@@ -177,7 +236,6 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         return params
 
     def title(self, params: ServiceParams) -> str:
-        """Return the unit's name as written in the task."""
         return params.name
 
     def resources(self, _params: ServiceParams, unit: Unit) -> list[Resource]:
@@ -215,7 +273,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             cause = properties.get("LoadError", "").partition(" ")[2].strip('"')
             cause = cause or "install the package that provides it"
             raise ModuleError(f"cannot load unit {params.name} ({load_state}): {cause}")
-        oneshot = properties.get("Type") == "oneshot" and not needs_reload
+        oneshot = properties.get("Type") == "oneshot"
         return Unit(
             id=unit_id,
             active=properties.get("ActiveState", ""),
@@ -224,7 +282,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             directories=directories,
             needs_reload=needs_reload,
             can_reload=properties.get("CanReload") != "no",
-            is_daemon=unit_id.endswith(".service") and not oneshot,
+            is_daemon=unit_id.endswith(".service") and (needs_reload or not oneshot),
             exits_after_start=oneshot and properties.get("RemainAfterExit") == "no",
             is_elapsed_timer=properties.get("SubState") == "elapsed",
             mask_error=properties.get("MaskError", ""),
@@ -243,10 +301,12 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         return Diff(changes=changes, message=f"{name}: {summary}")
 
     def unmet(self, params: ServiceParams, unit: Unit) -> list[Change]:
-        """Return the remaining differences; a restarted unit only has to be running.
+        """Return the remaining differences; a restarted unit only has to be running, or have run.
 
         The reload is exempt: systemd keeps asking for one while a drop-in is dated in the future.
         """
+        if params.state == "restarted" and unit.exits_after_start:
+            return _startup_changes(params, unit)
         if params.running:
             params = msgspec.structs.replace(params, state="running")
         return [*_startup_changes(params, unit), *_state_changes(params, unit)]
@@ -262,7 +322,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         if unit.needs_reload or starts:
             steps.append("systemctl daemon-reload || exit 1")
         if params.startup != "disabled" and _startup_changes(params, unit):
-            steps += _startup_steps(params, unit)
+            steps += [*_startup_steps(params, unit), _FLUSH]
         if starts:
             steps += _start_steps(params, unit)
         elif state_differs:
@@ -270,7 +330,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         elif unit.needs_reload and unit.is_elapsed_timer:
             steps.append(_systemctl("restart"))  # a reload only reschedules waiting timers
         if params.startup == "disabled" and unit.enabled != "masked":
-            steps.append(_systemctl("mask"))
+            steps += [_systemctl("mask"), _FLUSH]
         script, error = "\n".join(steps), f"failed to change service {params.name}"
         if unit.enabled == "transient" and params.state == "stopped" and params.startup is None:
             # A transient unit disappears when it stops, so it cannot be inspected again.
@@ -367,11 +427,14 @@ def _state_changes(params: ServiceParams, unit: Unit) -> list[Change]:
         return []
     if satisfied and params.state == "reloaded" and not (unit.can_reload or unit.needs_reload):
         raise ModuleError(f"{name} does not support reloading: use state: restarted")
-    if params.running and unit.exits_after_start:
-        raise ModuleError(f"{name} is a oneshot unit and cannot stay running: set RemainAfterExit")
+    runs_once = params.state == "restarted" and unit.exits_after_start
+    if params.running and unit.exits_after_start and not (runs_once or unit.needs_reload):
+        hint = "use state: restarted to run it, or set RemainAfterExit in the unit"
+        raise ModuleError(f"{name} is a oneshot unit and cannot stay running: {hint}")
     if params.running and unit.enabled.startswith("masked") and params.startup is None:
         raise ModuleError(f"{name} is masked: set startup_type to unmask it", obstacle=name)
     after = params.state if satisfied else "active" if params.running else "inactive"
+    after = "run once" if runs_once else after
     return [Change(path=f"{name} (state)", before=unit.active, after=after)]
 
 
@@ -396,8 +459,48 @@ def _start_steps(params: ServiceParams, unit: Unit) -> list[str]:
     return [*steps, _START, _CONFIRM_RUNNING] if unit.is_daemon else [*steps, _START]
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    if "name" in task.params and task.params.keys() <= {"name", "user"}:
+        yield "this only checks that the service exists: set state or startup_type"
+    is_plain_start = task.params.get("state") == "running" and "startup_type" not in task.params
+    if task.on_change and is_plain_start:
+        yield "state: running leaves a running service as it is: for on_change, write restarted"
+
+
+def _trial(machine: Machine) -> Trial | None:
+    """A unit in `/run` that sleeps, or a Windows service that is never started."""
+    named = {"name": machine.name}
+    if machine.windows:
+        service = {"execute": HARMLESS_PROGRAM, "startup_type": "disabled"}
+        return ensure_trial("service", named, service, {"startup_type": "manual"}, privileged=True)
+    if machine.init != "systemd":
+        return None
+    unit = {"dest": f"/run/systemd/system/{machine.name}.service"}
+    return Trial(
+        create=[
+            ("file", {**unit, "content": "[Service]\nExecStart=/bin/sleep 3600\n"}),
+            ("service", {**named, "state": "running"}),
+        ],
+        remove=[("service", {**named, "state": "stopped"}), ("file", {**unit, "ensure": "absent"})],
+        privileged=True,
+    )
+
+
 BUILTIN = Builtin(
     ServiceParams,
     ByRuntime(ServiceModule(), "service"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
+    category="system",
+    elevation=ALWAYS,
+    lint=_lint,
+    ansible={
+        "service systemd systemd_service": "{name: player, state: running, startup_type: automatic}"
+    },
+    param_hints={
+        "enabled": "write 'startup_type: automatic' for true, and 'startup_type: manual' for false",
+        "masked": "write 'startup_type: disabled'",
+        "daemon_reload": "leave it out: systemd is reloaded when the unit's files have changed",
+        "scope": "for a user's unit, write 'user: NAME'",
+    },
+    trial=_trial,
 )

@@ -22,7 +22,7 @@ from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
 
 _IANA_NAME = re.compile(r"(?!localtime$)[A-Za-z][\w+-]*(/[\w+-]+)*", re.ASCII)
 _INSPECT = """
@@ -43,7 +43,7 @@ link=$(readlink /etc/localtime)
 if [ ! -e /etc/localtime ] || [ "${link##*/zoneinfo/}" != "$name" ]; then
   ln -sfn "/usr/share/zoneinfo/$name" /etc/localtime || exit 1
 fi
-[ ! -f /etc/timezone ] || echo "$name" >/etc/timezone
+[ ! -f /etc/timezone ] || echo "$name" >/etc/timezone || exit 1
 """
 
 
@@ -88,7 +88,7 @@ class TimezoneModule(PosixModule[TimezoneParams, Zone]):
     async def change(
         self, params: TimezoneParams, _zone: Zone, _diff: Diff, ctx: TaskContext
     ) -> Applied[Zone]:
-        script = NEED + assign(name=params.name) + _CHANGE
+        script = NEED + assign(name=params.name) + _CHANGE + flush("/etc")
         state = await self.run_change(script, params, ctx, error="cannot set the time zone")
         return Applied(state=state, message=f"set the time zone to {params.name}")
 

@@ -1,6 +1,28 @@
-"""The ``user`` module: create, change and remove accounts.
+"""Creates, changes and removes an account.
 
-A password reaches the target on stdin only, never in a script or on a command line.
+```yaml
+- name: An account for the guides
+  user: {name: guide, groups: [video], shell: /bin/bash}
+- name: No login with a password
+  user: {name: player, password_hash: "!"}
+```
+
+## Passwords
+
+`password` is plain text, unlike Ansible's. A hash or a lock marker such as `!` or `*` is refused
+there, because it would become a working password: put it in `password_hash`. An empty password is
+refused too. Neither param ever appears in a script or on a command line of the target.
+
+## On Linux
+
+A missing home under `/home` is created again, except for system accounts. A `shell` that is not
+installed and a `password_hash` that is not a hash cause a warning.
+
+## On Windows
+
+The account is local, and by default its password never expires. Groups have their English names in
+every language (`Administrators`). `remove_home` removes the profile. `home`, `shell`, `uid`,
+`system` and `password_hash` are refused.
 """
 
 from __future__ import annotations
@@ -8,6 +30,7 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -20,6 +43,7 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import (
     Path_,
     Scalar,
@@ -28,7 +52,9 @@ from preflight.modules.support.params import (
     invalid,
     refuse_windows_params,
 )
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
+from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.project.playbook.model import TaskSpec
 
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")
 _NAME = r"^(?![0-9]+$)[\w.][\w .@-]*\$?$"  # Windows allows spaces and non-ASCII letters
@@ -39,6 +65,11 @@ AccountId = Annotated[int, Meta(ge=0, le=4294967294, description="an integer fro
 # A home directly inside one of these is a system directory and is never removed.
 _SYSTEM_PARENTS = ("/", "/usr", "/usr/local", "/var", "/etc", "/boot", "/bin", "/sbin", "/lib")
 _FIRST_REGULAR_UID = 1000
+_LOCK_MARKER = re.compile(r"[!*]+|!locked|\*(LK|NP|LOCKED)\*")
+_MODULAR_HASH = re.compile(
+    r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
+)
+_CRYPT_SHAPE = re.compile(r"[$!*]\S*|_[./A-Za-z0-9]{19}|[./A-Za-z0-9]{13}|x|NP")
 
 # Requires a complete line, so that a truncated password is never used.
 _READ_PASSWORD = "IFS= read -r line || { echo 'the input was truncated' >&2; exit 1; }\n"
@@ -63,6 +94,7 @@ need getent useradd usermod userdel
 for group in $groups; do
   getent group "$group" >/dev/null || echo "nogroup=$group"
 done
+[ -z "$shell" ] || [ -x "$shell" ] || echo noshell=yes
 entry=$(getent passwd "$name") || exit 0
 echo "entry=$entry"
 home=$(printf '%s\n' "$entry" | cut -d: -f6)
@@ -97,27 +129,35 @@ fi
 
 
 class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The desired state of an account.
-
-    The account joins ``groups``, which must exist. With ``only_groups`` it leaves all others except
-    its primary group. ``password`` is plain text and ``password_hash`` a crypt(3) hash. ``system``
-    applies only when the account is created. ``remove_home`` requires ``ensure: absent``.
-    """
-
     name: AccountName
+    """The account."""
     ensure: Literal["present", "absent"] = "present"
+    """Whether it should exist."""
     password: Scalar | None = None
+    """The password in plain text. It is reset if it differs."""
     password_hash: str | None = None
+    """Instead of `password`: the output of `openssl passwd -6`, or `!` to lock the password."""
     groups: list[GroupName] = []
+    """Adds the account to these groups, which must exist."""
     only_groups: bool = False
+    """Removes it from all other groups, except its primary one (on Windows, `Users`)."""
     home: Path_ | None = None
+    """Its home folder. The contents move to the new folder, unless that already exists."""
     shell: Path_ | None = None
+    """The login shell."""
     uid: AccountId | None = None
+    """The user ID."""
     system: bool = False
+    """Creates a system account, without a home unless `home` is set."""
     remove_home: bool = False
+    """With `ensure: absent`, removes the home folder too."""
     enabled: bool | None = None
+    """Windows only: enables or disables the account. By default it stays as it is."""
     unlock: bool = False
+    """Windows only: lifts a lockout. Checking a `password` that differs counts as a failed
+    sign-in."""
     password_expires: bool = False
+    """Windows only: lets the password expire. The default applies to existing accounts too."""
 
     def __post_init__(self) -> None:
         if self.password is not None and self.password_hash is not None:
@@ -166,7 +206,6 @@ class UserModule(StateModule[UserParams, Account]):
         return params
 
     def title(self, params: UserParams) -> str:
-        """Return the account's name for messages."""
         return f"the account {params.name}"
 
     def resources(self, _params: UserParams, _account: Account) -> list[Resource]:
@@ -184,10 +223,11 @@ class UserModule(StateModule[UserParams, Account]):
         if missing and params.ensure == "present" and not ctx.pending_paths:
             message = f"cannot add {params.name} to {', '.join(missing)}"
             raise ModuleError(f"{message}: no such group; create it first with a group task")
+        if params.ensure == "present":
+            _warn(params, ctx, has_shell="noshell" not in fields(result.text))
         return account
 
     def diff(self, params: UserParams, account: Account) -> Diff:
-        """Compare the account with the params."""
         title = self.title(params)
         if params.ensure == "absent":
             if not account.exists:
@@ -205,7 +245,7 @@ class UserModule(StateModule[UserParams, Account]):
         self, params: UserParams, account: Account, _diff: Diff, ctx: TaskContext
     ) -> Applied[Account]:
         """Change the account and inspect it again in the same round trip."""
-        steps = "\n".join(_steps(params, account))
+        steps = "\n".join(_steps(params, account)) + flush("/etc")
         script = f"{_preamble(params)}(\n{steps}\n) </dev/null >&2 || exit\n{_INSPECT}"
         result = await ctx.exec(script, stdin=_stdin(params))
         title, verb = self.title(params), _verb(params, account)
@@ -223,6 +263,13 @@ def bind_user(args: Args) -> UserParams:
         raise invalid("password_hash is not a hash: use the output of `openssl passwd -6`")
     if kind == "plain" and not secret:
         raise invalid("password is empty: set a value or omit it")
+    if kind == "plain" and params.ensure == "present":
+        if _LOCK_MARKER.fullmatch(secret):
+            problem = "password is plain text, so this lock marker would open the account"
+            raise invalid(f"{problem}: use password_hash, or on Windows enabled: false")
+        if _MODULAR_HASH.fullmatch(secret):
+            problem = "password is plain text, so this hash would itself be the password"
+            raise invalid(f"{problem}: use password_hash, or on Windows the password itself")
     for name in ("home", "shell"):
         path = getattr(params, name)
         if path is not None and (not path.startswith("/") or ":" in path):
@@ -232,8 +279,20 @@ def bind_user(args: Args) -> UserParams:
     return params
 
 
+def _warn(params: UserParams, ctx: TaskContext, *, has_shell: bool) -> None:
+    """Warn about params that the account tools accept, but that prevent every login."""
+    if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.password_hash):
+        problem = f"password_hash of {params.name} is not a hash, so no password matches it"
+        ctx.warn(f"{problem}: use password for plain text")
+    is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
+    if not (has_shell or is_barrier or ctx.pending_paths):
+        ctx.warn(f"{params.name} cannot log in until the shell {params.shell} is installed")
+
+
 def _preamble(params: UserParams) -> str:
-    variables = assign(name=params.name, groups=" ".join(params.groups), kind=params.secret[0])
+    variables = assign(
+        name=params.name, groups=" ".join(params.groups), kind=params.secret[0], shell=params.shell
+    )
     return NEED + _READ_PASSWORD + variables
 
 
@@ -327,8 +386,10 @@ def _desired_groups(params: UserParams, account: Account) -> list[str]:
 
 def _steps(params: UserParams, account: Account) -> list[str]:
     if params.ensure == "absent":
-        flag = "-r " if params.remove_home and account.home_exists else ""
-        return [f'userdel {flag}-- "$name"']
+        if not (params.remove_home and account.home_exists):
+            return ['userdel -- "$name" || exit']
+        parent = posixpath.dirname(posixpath.normpath(account.home))
+        return ['userdel -r -- "$name" || exit', flush(shlex.quote(parent))]
     steps = [
         "need chpasswd",
         _usermod_script(params, account) if account.exists else _useradd_script(params),
@@ -341,7 +402,7 @@ def _steps(params: UserParams, account: Account) -> list[str]:
         steps.append(f"""printf '%s:%s\\n' "$name" "$line" | chpasswd{flag} || exit 1""")
     if not account.home_exists or params.home not in (None, account.home):
         # No later check would notice files in a new home that a power cut has emptied.
-        steps.append('sync -f -- "$home" 2>/dev/null || true')
+        steps.append(flush('"$home"'))
     return steps
 
 
@@ -392,9 +453,33 @@ def _usermod_script(params: UserParams, account: Account) -> str:
     return "\n".join(lines)
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    if task.params.get("groups") == [] and "only_groups" not in task.params:
+        yield "groups only adds, so [] does nothing: set only_groups: true to leave all groups"
+
+
+def _trial(machine: Machine) -> Trial:
+    """An account: on Linux without a home or a login, on Windows with a random password."""
+    if machine.windows:
+        create, change = {"password": machine.password}, {"enabled": False}
+    else:
+        create, change = {"system": True, "shell": "/bin/false"}, {"shell": "/bin/true"}
+    return ensure_trial("user", {"name": machine.name}, create, change, privileged=True)
+
+
 BUILTIN = Builtin(
     UserParams,
     ByRuntime(UserModule(), "user"),
     Requirements(runtimes=EVERYWHERE, root=True),
     bind_user,
+    category="accounts",
+    elevation=ALWAYS,
+    lint=_lint,
+    ansible={"user": "{name: guide, groups: [video], only_groups: true}"},
+    param_hints={
+        "append": "groups are always added; for append: false, write 'only_groups: true'",
+        "password_lock": "write 'password_hash: \"!\"'",
+        "remove": "write 'remove_home: true'",
+    },
+    trial=_trial,
 )

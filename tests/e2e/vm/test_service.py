@@ -96,6 +96,35 @@ async def test_unreachable_states_are_refused_before_anything_changes(vm, bench)
     assert state(vm, "local") == "active disabled"
 
 
+async def test_restarted_runs_a_oneshot_unit_and_reports_its_result(vm, bench):
+    job = "[Service]\nType=oneshot\nExecStart=/bin/mkdir /var/reindexed\n"
+    vm.write(f"{ETC}/reindex.service", DAEMON)
+    vm.run("systemctl start reindex")
+    vm.write(f"{ETC}/reindex.service", job)  # systemd still knows it as a daemon
+    await bench.apply("service", name="reindex", state="restarted")
+    vm.run("rmdir /var/reindexed")
+    result = await bench.apply("service", name="reindex", state="restarted")
+    assert result.message == "reindex: inactive → run once"
+    with pytest.raises(ModuleError, match=r"Job for reindex\.service failed"):
+        await bench.apply("service", name="reindex", state="restarted")
+    assert any("File exists" in line for _, line in bench.lines)
+
+
+async def test_user_unit_waits_for_a_manager_that_is_starting(vm, bench, monkeypatch):
+    # The manager cannot start until the module has begun to wait.
+    vm.write(
+        f"{ETC}/user@4100.service.d/late.conf",
+        "[Service]\nExecStartPre=+/bin/sh -c 'until [ -e /run/asked ]; do sleep 1; done'\n",
+    )
+    vm.write("/etc/systemd/user/idle.service", "[Service]\nExecStart=/bin/sleep infinity\n")
+    hook = 'sleep() { touch /run/asked; command sleep "$@"; }'
+    monkeypatch.setattr(service, "_AS_USER", hook + service._AS_USER)
+    await bench.apply("user", name="panel", uid=4100)
+    vm.run("loginctl enable-linger panel")
+    await bench.converge("service", name="idle", user="panel", state="running")
+    vm.run("pgrep -u panel -x sleep; loginctl disable-linger panel")
+
+
 async def test_restart_uses_a_drop_in_from_a_new_directory(vm, bench):
     vm.write(f"{LIB}/player.service", DAEMON)
     vm.run("systemctl start player")

@@ -38,6 +38,25 @@ async def test_timezone(vm, bench):
         await bench.check("timezone", name="Asia")
 
 
+async def test_each_change_flushes_the_disk(vm, bench):
+    """One power cut can only prove the last flush, so this watches a file that nobody syncs."""
+    vm.write("/usr/lib/systemd/system/flushed.service", "[Service]\nExecStart=/bin/true\n")
+    vm.run("cp /etc/hosts /etc/hosts.before")
+    for module, params in (
+        ("hostname", {"name": "flushed"}),
+        ("timezone", {"name": "Africa/Accra"}),
+        ("firewall_rule", {"name": "Flushed", "ports": 8081}),
+        ("group", {"name": "flushed"}),
+        ("user", {"name": "flushed", "system": True}),
+        ("service", {"name": "flushed", "startup_type": "disabled"}),
+    ):
+        extents = f"filefrag -v /etc/unsynced-{module}"
+        assert "delalloc" in vm.run(f"echo data >/etc/unsynced-{module}; {extents}")
+        await bench.apply(module, **params)
+        assert "delalloc" not in vm.run(extents), module
+    vm.run("mv /etc/hosts.before /etc/hosts; echo kiosk >/etc/hostname; hostname kiosk")
+
+
 async def test_user_unit_is_started_repaired_and_reloaded(vm, bench):
     unit = "[Service]\nExecStart=/bin/sleep 1d\nExecReload=/bin/touch %t/reloaded\n"
     vm.write("/etc/systemd/user/player.service", unit + "[Install]\nWantedBy=default.target\n")
@@ -54,6 +73,7 @@ async def test_user_unit_is_started_repaired_and_reloaded(vm, bench):
 async def test_ufw_rule_is_repaired_and_never_locks_out(vm, bench, project):
     ssh = {"name": "Our $SSH", "ports": 22, "remote_addresses": "10.0.2.0/24"}
     assert "until ufw is enabled" in (await bench.apply("firewall_rule", **ssh)).message
+    assert any("ufw is inactive" in line for _, line in bench.lines)
     vm.run("ufw deny proto tcp from 10.0.2.0/24 to any port 22")
     await bench.converge("firewall_rule", **ssh)
     assert "--dport 22 -s 10.0.2.0/24 -j ACCEPT" in vm.run("cat /etc/ufw/user.rules")

@@ -50,6 +50,18 @@ def assign(**variables: str | int | None) -> str:
     return " ".join(assignments) + "\n"
 
 
+def flush(*paths: str) -> str:
+    """Return the lines that write the file systems of ``paths``, given as shell words, to disk.
+
+    Paths may be missing. A ``sync`` without ``-f`` writes all file systems.
+    """
+    return (
+        f"\nfor flushed in {' '.join(paths)}; do\n"
+        '  [ ! -e "$flushed" ] || sync -f -- "$flushed" 2>/dev/null || sync || exit 1\n'
+        "done\n"
+    )
+
+
 def fields(text: str) -> dict[str, str]:
     """Parse ``name=value`` lines, ignoring all others."""
     return dict(line.split("=", 1) for line in text.splitlines() if "=" in line)

@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Meta
 
 from preflight.events import Change
-from preflight.interfaces.module import Args
+from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.support.scripted import ScriptedModule
@@ -43,23 +43,29 @@ _PORTS = re.compile(r"[0-9]{1,5}(-[0-9]{1,5})?")
 
 
 class FirewallRuleParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The params of ``firewall_rule``.
-
-    ``ports`` are local ports: a number, a string such as ``80,5000-5010``, or a list of these.
-    ``protocol`` defaults to tcp if there are ports, and otherwise to any. An existing rule keeps
-    the settings that the task omits, except ``action``.
-    """
-
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
+    """The rule's name. It selects no ports, even if it is that of a service."""
     direction: Literal["inbound", "outbound"] = "inbound"
+    """The direction of the first packet."""
     action: Literal["allow", "block"] = "allow"
+    """What happens to the traffic."""
     protocol: Literal["tcp", "udp", "any"] | None = None
+    """By default `tcp`, and `any` without ports."""
     ports: _Port | str | list[_Port | str] = ""
+    """The local ports: a number, `80,5000-5010`, a list, or `any`."""
     program: _Program | None = None
+    """Windows only: the full path of the program that the rule applies to. To lift this limit,
+    remove the rule first."""
     profiles: list[Literal["domain", "private", "public"]] | None = None
+    """Windows only: the kinds of network. By default all."""
     remote_addresses: str | list[str] | None = None
+    """One or more of `192.0.2.7`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` and `any`. On Windows also
+    `LocalSubnet`, `DefaultGateway`, `DHCP`, `DNS` and `WINS`."""
     remote_ports: _Port | str | list[_Port | str] | None = None
+    """The other side's ports, in the format of `ports`. An outbound rule with only `ports` gets a
+    warning."""
     ensure: Literal["present", "absent"] = "present"
+    """Whether the rule should exist."""
 
 
 class Rule(msgspec.Struct, frozen=True, kw_only=True, rename=_PROPERTIES):
@@ -82,6 +88,7 @@ class DesiredRule(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     settings: dict[str, object] = {}
+    opens_everything: bool = False  # if the rule is new, because nothing limits it
 
 
 class FirewallState(msgspec.Struct, frozen=True, kw_only=True):
@@ -102,7 +109,7 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
     profiles = {_PROFILES[name] for name in params.profiles or ()}
     addresses, remote_ports = params.remote_addresses, params.remote_ports
     settings: dict[str, object] = {
-        "direction": _DIRECTIONS[params.direction] if "direction" in args else None,
+        "direction": _DIRECTIONS[params.direction] if args.get("direction") else None,
         "action": _ACTIONS[params.action],
         "protocol": params.protocol and _PROTOCOLS[params.protocol],
         "ports": None if params.ports in ("", []) else _format_ports("ports", params.ports),
@@ -115,11 +122,20 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
         else _format_ports("remote_ports", remote_ports),
     }
     settings = {key: value for key, value in settings.items() if value is not None}
+    is_limited = settings.keys() & {"ports", "remote_ports", "remote_addresses", "program"}
+    admits = (params.action, params.direction) == ("allow", "inbound")
     if params.protocol == "any":
         if _has_ports(settings):
             raise invalid("ports require protocol tcp or udp")
         settings |= {"ports": "*", "remote_ports": "*"}
-    return DesiredRule(name=params.name, settings=settings)
+    return DesiredRule(
+        name=params.name, settings=settings, opens_everything=admits and not is_limited
+    )
+
+
+def warn_of_open_ports(name: str, ctx: TaskContext) -> None:
+    """Warn about a rule that admits everyone to every port without saying so."""
+    ctx.warn(f"the rule {name} opens every port to everyone: set ports, or write ports: any")
 
 
 def _has_ports(settings: dict[str, object]) -> bool:
@@ -263,7 +279,15 @@ def _summary(rule: Rule) -> str:
     return summary
 
 
-MODULE = ScriptedModule(
+class WindowsFirewallRule(ScriptedModule[DesiredRule, FirewallState]):
+    async def inspect(self, desired: DesiredRule, ctx: TaskContext) -> FirewallState:
+        state = await super().inspect(desired, ctx)
+        if desired.opens_everything and not state.rules:  # an existing rule keeps its limits
+            warn_of_open_ports(desired.name, ctx)
+        return state
+
+
+MODULE = WindowsFirewallRule(
     "firewall_rule",
     bind=bind_firewall_rule,
     query=lambda desired: {"name": desired.name, "program": desired.settings.get("program", "")},

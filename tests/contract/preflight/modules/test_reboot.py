@@ -136,10 +136,13 @@ OFFLINE = "Error: Failed to download metadata for repo 'baseos': Cannot prepare 
     ],
 )
 async def test_queries_needs_restarting(
-    machine: StubMachine, name: str, code: int, output: str, needed: bool, message: str
+    machine: StubMachine, monkeypatch, name: str, code: int, output: str, needed: bool, message: str
 ) -> None:
     """RHEL 8 only has the dnf subcommand, which exits with 1 both for yes and for errors."""
     write_program(machine.bin / name, f"cat <<'END'\n{output}\nEND\nexit {code}")
+    for tool in ("sh", "cat", "tail"):  # hide apt, which takes precedence over dnf
+        (machine.bin / tool).symlink_to(f"/bin/{tool}")
+    monkeypatch.setenv("PATH", str(machine.bin))
     async with context(HookedTarget()) as ctx:
         result = await module(machine).check({}, ctx)
     assert result.needs_change is needed

@@ -27,6 +27,12 @@ from tests.support.modules import Workbench
 pytestmark = pytest.mark.xdist_group("accounts")  # the tools lock the same files
 
 PASSWORD = 'it\'s a "$HOME" \\ pässword: 秘密\\'
+HASHES = (
+    f"$6$rounds=5000$salt${'a' * 86}",
+    f"!$1$salt${'a' * 22}\n",
+    f"$y$j9T$salt${'a' * 43}",
+    f"$2b$12${'a' * 53}",
+)
 
 
 @pytest.fixture
@@ -247,6 +253,20 @@ async def test_never_removes_a_system_directory(bench: Workbench, names: Tempora
     assert exists(name)
 
 
+@pytest.mark.parametrize(
+    ("args", "warning"),
+    [
+        ({"password_hash": "open sesame"}, "is not a hash"),
+        ({"shell": "/bin/no-such-shell"}, "cannot log in until the shell"),
+        ({"password_hash": "!", "shell": "/no/such/nologin"}, ""),
+        ({"password": "$6$dollars!", "shell": "/bin/sh"}, ""),
+    ],
+)
+async def test_warns_of_params_that_prevent_a_login(bench, names, args, warning):
+    await bench.check("user", name=names.new(), **args)
+    assert [warning in line for _, line in bench.lines] == [True] * bool(warning)
+
+
 async def test_reports_useradd_errors(bench: Workbench, names: TemporaryNames) -> None:
     name = names.new()
     with pytest.raises(ModuleError, match="UID 0 is not unique") as caught:
@@ -267,6 +287,11 @@ async def test_reports_useradd_errors(bench: Workbench, names: TemporaryNames) -
         ({"name": "x", "password": ""}, "empty"),
         ({"name": "x", "password": "a", "password_hash": "$6$a$b"}, "mutually exclusive"),
         ({"name": "x", "password_hash": "a:b"}, "not a hash"),
+        *(
+            ({"name": "x", "password": marker}, "lock marker.*password_hash")
+            for marker in ("!", "*", "!!", "!*", "*LK*", "*************")
+        ),
+        *(({"name": "x", "password": text}, "this hash.*password_hash") for text in HASHES),
         ({"name": "x", "home": "here"}, "must be absolute"),
         ({"name": "x", "shell": "~/sh"}, "which are not expanded"),
         ({"name": "x", "remove_home": True}, "requires ensure: absent"),

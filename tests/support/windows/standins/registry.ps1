@@ -61,6 +61,7 @@ class StandInKey {
         $this.Store($values)
     }
 
+    [void] Flush() { Edit-StandInState flushed_keys { $state[$this.Name] = $true } }
     [void] Close() {}
 
     hidden [string[]] Tree() {

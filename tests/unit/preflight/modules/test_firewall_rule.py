@@ -78,3 +78,18 @@ def test_ufw_adds_before_it_deletes():
     rule = MODULE.bind({"name": "ssh", "ports": 22, "remote_addresses": "192.0.2.1"})
     commands = ufw(OWN).change_script(rule.entries).splitlines()
     assert [command.split()[1] for command in commands] == ["allow", "delete"]
+
+
+@pytest.mark.parametrize(
+    ("args", "expected"),
+    [
+        ({}, True),
+        ({"ports": [], "protocol": "any"}, True),
+        ({"ports": "any"}, False),
+        ({"remote_addresses": "192.0.2.0/24"}, False),
+        ({"action": "block"}, False),
+        ({"direction": "outbound"}, False),
+    ],
+)
+def test_rule_that_opens_everything_by_omission_is_recognised(args, expected):
+    assert MODULE.bind({"name": "OpenSSH", **args}).opens_everything == expected

@@ -1,6 +1,7 @@
 # Remove, create or edit the rules with the given name.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 # include: firewall
 
 function Set-RuleProperty([object]$Rule, [string]$Name, [object]$Value) {
@@ -68,3 +69,4 @@ if ($Params.edits) {
         Edit-Rule (Find-Rule $named $change.before) $change
     }
 }
+Save-MachineHive 'SYSTEM'

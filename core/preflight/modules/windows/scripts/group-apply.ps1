@@ -1,6 +1,7 @@
 # Create or remove a local group.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 
 if ($Params.absent) {
     Remove-LocalGroup -SID $Params.sid
@@ -8,3 +9,4 @@ if ($Params.absent) {
 else {
     $null = New-LocalGroup -Name $Params.name
 }
+Save-MachineHive 'SAM'

@@ -1,6 +1,7 @@
 # Create or configure a service, start, restart or stop it, or remove it.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 # include: win32
 
 function Find-Service {
@@ -35,4 +36,5 @@ if ($Params.absent) {
     }
     $restart = [bool](Find-Service)
 }
+Save-MachineHive 'SYSTEM'
 Send-PreflightResult @{ restart = $restart }

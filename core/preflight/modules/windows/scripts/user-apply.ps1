@@ -1,6 +1,7 @@
 # Create or update a local account, or remove it and optionally its profile.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 
 $user = Get-LocalUser | Where-Object { $_.Name -eq $Params.name }
 if ($Params.absent) {
@@ -48,3 +49,4 @@ else {
         Remove-LocalGroupMember -SID $sid -Member $user
     }
 }
+Save-MachineHive 'SAM'
