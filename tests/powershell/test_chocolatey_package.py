@@ -54,7 +54,7 @@ async def test_reports_a_failure_and_remembers_a_restart(bench, machine):
     )
     bench.target.program = lambda _: next(results)
     with pytest.raises(ModuleError, match="exit code 1: b - not found"):
-        await bench.apply("chocolatey_package", packages=[{"id": "a"}, {"id": "b"}])
+        await bench.apply("chocolatey_package", packages=["a", {"id": "b"}])
     assert (await bench.check("reboot")).needs_change
 
 

@@ -33,7 +33,7 @@ async def test_removes_matching_apps_in_the_requested_scope(bench, machine):
 
 async def test_retries_as_system(bench, machine):
     machine["apps"] = {"A.B_1": {"name": "A.B"}, "A.C_1": {"name": "A.C", "needs_system": True}}
-    await bench.converge("remove_appx_packages", packages=[{"name": "A.?"}])
+    await bench.converge("remove_appx_packages", packages=["A.?"])
     assert machine["apps"] == machine["tasks"] == {}
 
 

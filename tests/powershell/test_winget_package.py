@@ -100,7 +100,7 @@ async def test_installs_a_package_that_declares_no_scope(bench, machine):
 
     install_winget(machine, {})
     bench.target.program = program
-    await bench.converge("winget_package", packages=[{"id": "A.B"}])
+    await bench.converge("winget_package", packages=["A.B"])
     assert "without a scope" in str(bench.output)
 
 

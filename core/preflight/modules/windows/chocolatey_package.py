@@ -5,7 +5,7 @@ Chocolatey must be installed, for example from its MSI with [package](package.md
 ```yaml
 - name: Player
   chocolatey_package:
-    packages: [{id: vlc, version: "3.0.21"}]
+    packages: [git, {id: vlc, version: "3.0.21"}]
 ```
 """
 
@@ -57,8 +57,8 @@ class ChocolateyPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
 class ChocolateyPackageParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
-    packages: list[ChocolateyPackage]
-    """The packages, which are processed in order."""
+    packages: list[_Id | ChocolateyPackage]
+    """The packages, which are processed in order. An ID alone means `ensure: present`."""
 
 
 class _ChocolateyState(msgspec.Struct, frozen=True, kw_only=True):
@@ -70,7 +70,10 @@ class ChocolateyPackageModule(InstallerModule[ChocolateyPackage, _ChocolateyStat
     """Runs ``choco install``, ``choco upgrade`` and ``choco uninstall``."""
 
     def bind(self, args: Args) -> list[ChocolateyPackage]:
-        packages = bind(args, ChocolateyPackageParams).packages
+        packages = [
+            ChocolateyPackage(id=entry) if isinstance(entry, str) else entry
+            for entry in bind(args, ChocolateyPackageParams).packages
+        ]
         for package in packages:
             name = package.id.lower()
             if name == "all" or name.endswith((".config", ".nupkg", ".nuspec")):
@@ -134,5 +137,5 @@ BUILTIN = Builtin(
     _MODULE.bind,
     category="software",
     elevation=ALWAYS,
-    ansible={"chocolatey": "{packages: [{id: vlc}]}"},
+    ansible={"chocolatey": "{packages: [vlc]}"},
 )

@@ -8,7 +8,7 @@ continue.
 ```yaml
 - name: Remove games
   remove_appx_packages:
-    packages: [{name: "Microsoft.Xbox*"}, {name: Microsoft.MicrosoftSolitaireCollection}]
+    packages: ["Microsoft.Xbox*", Microsoft.MicrosoftSolitaireCollection]
 ```
 """
 
@@ -34,10 +34,11 @@ from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModul
 _Scope = Literal["current_user", "all_users", "provisioned", "both"]
 _OPTIONS = ("-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File")
 _COMBINED_SCOPES = {"both": ("provisioned", "all_users")}
+_Name = Annotated[str, Meta(min_length=1, description="a name, optionally with wildcards")]
 
 
 class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    name: Annotated[str, Meta(min_length=1, description="a name, optionally with wildcards")]
+    name: _Name
     """The app with its publisher, as in `4DF9E0F8.Netflix`; `*` and `?` are wildcards. A name that
     matches nothing is not an error."""
     scope: _Scope = "both"
@@ -49,8 +50,8 @@ class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
 class RemoveAppxPackagesParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
-    packages: list[AppxPackage]
-    """The apps."""
+    packages: list[_Name | AppxPackage]
+    """The apps. A name alone has the default `scope`."""
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True):
@@ -69,7 +70,8 @@ class InstalledApps(msgspec.Struct, frozen=True, kw_only=True):
 
 def _query(params: RemoveAppxPackagesParams) -> dict[str, list[str]]:
     names: dict[str, list[str]] = {"provisioned": [], "all_users": [], "current_user": []}
-    for package in params.packages:
+    for entry in params.packages:
+        package = AppxPackage(name=entry) if isinstance(entry, str) else entry
         for scope in _COMBINED_SCOPES.get(package.scope, (package.scope,)):
             names[scope].append(package.name)
     return names

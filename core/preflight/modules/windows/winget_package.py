@@ -9,7 +9,7 @@ downgrades: remove the package in an earlier task.
 ```yaml
 - name: Player
   winget_package:
-    packages: [{id: VideoLAN.VLC}]
+    packages: [VideoLAN.VLC]
 ```
 """
 
@@ -86,8 +86,8 @@ class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
 
 
 class WingetPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    packages: list[WingetPackage]
-    """The packages, which are processed in order."""
+    packages: list[_Id | WingetPackage]
+    """The packages, which are processed in order. An ID alone means `ensure: present`."""
 
 
 class _WingetState(msgspec.Struct, frozen=True, kw_only=True):
@@ -99,7 +99,8 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
     """Runs ``winget install`` and ``winget uninstall``."""
 
     def bind(self, args: Args) -> list[WingetPackage]:
-        return bind(args, WingetPackageParams).packages
+        entries = bind(args, WingetPackageParams).packages
+        return [WingetPackage(id=entry) if isinstance(entry, str) else entry for entry in entries]
 
     async def inspect(self, packages: list[WingetPackage], ctx: TaskContext) -> _WingetState:
         """Locate winget and list the installed versions."""
