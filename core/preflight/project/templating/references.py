@@ -14,7 +14,10 @@ KNOWN_KEYS: _Tree = {
     "facts": {
         "hostname": None,
         "os": dict.fromkeys(
-            ("family", "name", "version", "build", "arch", "hostname", "package_manager", "init")
+            (
+                *("family", "name", "version", "codename", "build"),
+                *("arch", "hostname", "package_manager", "init"),
+            )
         ),
         "disks": None,
         "memory": dict.fromkeys(("total_gb", "available_gb")),

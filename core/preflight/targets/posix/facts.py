@@ -55,6 +55,12 @@ FACTS = r"""
 LC_ALL=C; export LC_ALL
 printf 'cpus=%s\n' "$(getconf _NPROCESSORS_ONLN 2>/dev/null || nproc 2>/dev/null ||
   grep -c ^processor /proc/cpuinfo 2>/dev/null || echo 0)"
+for f in /etc/os-release /usr/lib/os-release; do
+  if [ -r "$f" ]; then
+    ( VERSION_CODENAME=; . "$f"; printf 'codename=%s\n' "$VERSION_CODENAME" )
+    break
+  fi
+done
 if [ -r /proc/meminfo ]; then
   while read -r key value unit; do
     case $key in
@@ -148,6 +154,7 @@ def parse_facts(info: TargetInfo, text: str) -> dict[str, object]:
     head, _, environment = text.partition("env:\n")
     numbers = {"cpus": 0, "memory_total_kb": 0, "memory_available_kb": 0}
     machine = {"sys_vendor": "", "product_name": "", "product_serial": ""}
+    codename = ""
     disks: list[dict[str, object]] = []
     interfaces: dict[str, list[tuple[str, str]]] = {"address": [], "mac": []}
     for line in head.splitlines():
@@ -158,6 +165,8 @@ def parse_facts(info: TargetInfo, text: str) -> dict[str, object]:
         elif key in interfaces:
             interface, _, address = value.partition(" ")
             interfaces[key].append((interface, address))
+        elif key == "codename":
+            codename = value
         elif key in machine:
             machine[key] = value.strip()
         elif key in numbers and value.isdigit():
@@ -168,6 +177,7 @@ def parse_facts(info: TargetInfo, text: str) -> dict[str, object]:
             "family": info.family,
             "name": info.name,
             "version": info.version,
+            "codename": codename,
             "build": 0,
             "arch": _ARCHITECTURES.get(info.arch, info.arch),
             "hostname": info.hostname,

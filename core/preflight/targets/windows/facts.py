@@ -42,6 +42,7 @@ def parse_facts(info: TargetInfo, report: dict[str, object]) -> dict[str, object
             "family": info.family,
             "name": info.name,
             "version": info.version,
+            "codename": "",
             "build": _build_number(info.version),
             "arch": info.arch,
             "hostname": info.hostname,

@@ -38,3 +38,13 @@ def test_vendor_model_and_serial_are_read(
 def test_disk_without_sizes_is_skipped():
     facts = parse_facts(TargetInfo(), "disk=- - - /media/stick\ndisk=2097152 0 2097152 /\n")
     assert facts["disks"] == [{"path": "/", "total_gb": 2, "used_gb": 0, "free_gb": 2}]
+
+
+@pytest.mark.parametrize(
+    ("release", "codename"), [('VERSION_CODENAME="bookworm"\n', "bookworm"), ("ID=fedora\n", "")]
+)
+def test_codename_is_read(tmp_path: Path, release: str, codename: str) -> None:
+    (tmp_path / "os-release").write_text(release, encoding="ascii")
+    script = FACTS.replace("/etc/os-release", f"{tmp_path}/os-release")
+    ran = subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True)
+    assert parse_facts(TargetInfo(), ran.stdout)["os"]["codename"] == codename
