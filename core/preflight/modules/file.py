@@ -133,6 +133,8 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 
     def __post_init__(self) -> None:
         sources = [name for name in _SOURCES if getattr(self, name) is not None]
+        if len(sources) > 1 and self.content == "":  # a template's way to leave it out
+            sources.remove("content")
         if len(sources) > 1:
             raise ValueError(f"{' and '.join(sources)} are mutually exclusive: remove one")
         check_validator(self.validate)
@@ -305,8 +307,6 @@ def bind_file(args: Args) -> FileParams:
 
 async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | None:
     """Return the desired content, or ``None`` if the task does not specify any."""
-    if params.content is not None:
-        return content_of(as_text(params.content).encode("utf-8", "surrogateescape"))
     if params.src is not None:
         with source_file("src", params.src, ctx) as source:
             return await content_at(source)
@@ -318,6 +318,8 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
             mode = source.stat().st_mode
         rendered = _render_template(params.content_template, template, ctx)
         return content_of(rendered).with_source_mode(mode)
+    if params.content is not None:
+        return content_of(as_text(params.content).encode("utf-8", "surrogateescape"))
     return None
 
 

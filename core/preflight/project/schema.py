@@ -9,9 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
+from functools import cache
 from typing import TYPE_CHECKING, NamedTuple, NoReturn, TypeVar, cast
 
 import msgspec
+from msgspec import inspect
 
 from preflight.project.nested import KeyPath, as_dict
 from preflight.project.parsing.suggest import did_you_mean, nearest
@@ -26,6 +28,13 @@ T = TypeVar("T")
 
 _LONE_TEMPLATE = re.compile(r"\{\{(?:(?!\}\}).)*\}\}", re.DOTALL)
 _YAML_BOOLEANS = {"yes", "no", "on", "off", "y", "n", "true", "false"}
+# Without one of these params a task does more, or checks less. An empty variable must not do that.
+_SAFEGUARDS = frozenset(
+    {
+        *("action", "after", "before", "checksum", "like", "marker"),
+        *("path", "program", "regex", "user", "validate"),
+    }
+)
 _TYPES = {
     "string": "a string",
     "integer": "an integer",
@@ -58,6 +67,52 @@ def convert(data: object, kind: type[T]) -> T:
     return msgspec.convert(data, kind, strict=False)
 
 
+def omit_empty(data: object, kind: type) -> object:
+    """Return params without the optional texts that are ``''`` and cannot be, at any depth.
+
+    A template has no other way to leave a param out.
+    """
+    return _omit_empty(data, _type_info(kind))
+
+
+_type_info = cache(inspect.type_info)
+
+
+def _omit_empty(data: object, info: inspect.Type) -> object:
+    for option in _options(info):
+        if isinstance(option, inspect.ListType) and isinstance(data, list):
+            return [_omit_empty(item, option.item_type) for item in cast("list[object]", data)]
+        if isinstance(option, inspect.StructType) and isinstance(data, dict):
+            fields = {field.encode_name: field for field in option.fields}
+            return {
+                name: _omit_empty(value, fields[name].type) if name in fields else value
+                for name, value in cast("dict[str, object]", data).items()
+                if not (value == "" and name in fields and _empty_means_unset(fields[name]))
+            }
+    return cast("object", data)
+
+
+def _options(info: inspect.Type) -> list[inspect.Type]:
+    if isinstance(info, inspect.Metadata):
+        return _options(info.type)
+    if isinstance(info, inspect.UnionType):
+        return [option for member in info.types for option in _options(member)]
+    return [info]
+
+
+def _empty_means_unset(field: inspect.Field) -> bool:
+    if field.required or field.encode_name in _SAFEGUARDS:
+        return False
+    return any(
+        isinstance(option, inspect.LiteralType)
+        or (
+            isinstance(option, inspect.StrType)
+            and (option.min_length or not re.search(option.pattern or "", ""))
+        )
+        for option in _options(field.type)
+    )
+
+
 def violations(
     data: object, kind: type, *, templates: bool, extra_keys: Iterable[str] = ()
 ) -> list[Violation]:
@@ -67,6 +122,8 @@ def violations(
     type, and a rule of the struct that needs a rendered value is skipped. ``extra_keys`` are also
     considered as suggestions for an unknown key.
     """
+    if templates:
+        data = omit_empty(data, kind)
     try:
         convert(data, kind)
     except msgspec.ValidationError as exc:
@@ -75,7 +132,7 @@ def violations(
         return []
     errors = _schema_errors(data, schema_of(kind))
     if not errors:  # a rule in __post_init__ failed
-        if templates and has_template(data) and _needs_rendering(as_dict(data), kind):
+        if templates and has_template(data) and _may_become_valid(as_dict(data), kind):
             return []
         return [Violation((), message[0].lower() + message[1:])]
     explained = [
@@ -91,6 +148,16 @@ class _Unrendered:
         raise TypeError("the value is not rendered yet")
 
     __bool__ = __eq__ = __format__ = __getattr__ = __hash__ = __str__ = _refuse
+
+
+def _may_become_valid(data: Mapping[str, object], kind: type) -> bool:
+    """Return whether the rules of a struct may hold after rendering, which can unset a param."""
+    emptied = {name: "" if is_lone_template(value) else value for name, value in data.items()}
+    optional = emptied.keys() - as_dict(omit_empty(emptied, kind)).keys()
+    return any(
+        _needs_rendering({name: data[name] for name in data if name not in unset}, kind)
+        for unset in ((), optional, *([name] for name in optional))
+    )
 
 
 def _needs_rendering(data: Mapping[str, object], kind: type) -> bool:

@@ -73,7 +73,7 @@ class TaskInputs:
             is_source = self.is_source(param)
             if not is_source and not self._may_be_source(param):
                 continue
-            for name in texts_in(value):
+            for name in filter(None, texts_in(value)):
                 if param in self.module.sources or self._exists(name, is_source=is_source):
                     yield param, name
 

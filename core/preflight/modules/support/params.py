@@ -6,7 +6,7 @@ import asyncio
 import re
 import shlex
 from collections.abc import Generator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Annotated, Literal, TypeVar
 
@@ -15,9 +15,10 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
+from preflight.project.nested import as_dict
 from preflight.project.parsing.source import json_pointer
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
-from preflight.project.schema import violations
+from preflight.project.schema import omit_empty, violations
 
 Scalar = str | int | float | bool
 """A YAML scalar that is used as text: ``8080``, ``"8080"`` or ``true``."""
@@ -49,10 +50,14 @@ T = TypeVar("T", bound=msgspec.Struct)
 def bind(args: Mapping[str, object], kind: type[T]) -> T:
     """Convert rendered params to ``kind``, parsing numbers and booleans from text.
 
-    Raises :class:`ModuleError` with ``Reason.INVALID_PARAMS``.
+    An optional text that cannot be empty is unset if it is. Raises :class:`ModuleError` with
+    ``Reason.INVALID_PARAMS``.
     """
-    try:
+    with suppress(msgspec.ValidationError):
         return msgspec.convert(dict(args), kind, strict=False)
+    args = as_dict(omit_empty(dict(args), kind))
+    try:
+        return msgspec.convert(args, kind, strict=False)
     except msgspec.ValidationError as exc:
         raise invalid(describe_violations(args, kind, templates=False) or str(exc)) from exc
 

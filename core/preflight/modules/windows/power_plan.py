@@ -50,7 +50,7 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 class PowerPlanParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
     """The plan's name. Built-in plans are found in English and in the system language."""
-    base: str = "balanced"
+    base: Annotated[str, Meta(min_length=1)] = "balanced"
     """The plan to copy if this one is missing: `balanced`, `high_performance`, `power_saver`, or a
     GUID."""
     activate: bool = True

@@ -175,7 +175,7 @@ def bind_scheduled_task(args: Args) -> DesiredTask:
 def _validate(params: ScheduledTaskParams) -> None:
     if not params.execute.strip():
         raise ValueError("execute is missing")
-    if params.delay is not None and params.trigger not in ("startup", "onlogon"):
+    if params.delay not in (None, "") and params.trigger not in ("startup", "onlogon"):
         raise ValueError("delay requires trigger startup or onlogon")
     if bool(params.days) != (params.trigger == "weekly"):
         raise ValueError("days is required for trigger weekly, and invalid for other triggers")

@@ -91,7 +91,8 @@ def test_templated_string_is_not_checked_before_rendering() -> None:
         ("sync", {"src": "a", "dest": "{{ root }}/films", "delete": True}, ""),
         ("file_line", {"path": "/a", "marker": "{{ marker }}", "block": "a"}, ""),
         ("file", {"dest": "/a", "validate": ["visudo", "{{ argument }}"]}, ""),
-        ("file", {"dest": "{{ a }}", "src": "{{ b }}", "content": "c"}, "mutually exclusive"),
+        ("file", {"dest": "{{ a }}", "src": "{{ b }}.txt", "content": "c"}, "mutually exclusive"),
+        ("file", {"dest": "/a", "src": "{{ may_be_empty }}", "content": "c"}, ""),
         ("download", {"url": "http://a/", "dest": "/a/", "owner": "{{ who }}"}, "names a folder"),
     ],
 )
