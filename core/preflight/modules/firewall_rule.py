@@ -67,7 +67,7 @@ from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.firewall_rule import (
     FirewallRuleParams,
     bind_firewall_rule,
-    warn_of_open_ports,
+    open_ports_warning,
 )
 from preflight.project.playbook.model import TaskSpec
 
@@ -136,12 +136,15 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         sessions = re.findall(r"(\S+) (\d+) (\S+) (\d+)", variable.text)
         sessions = sessions or re.findall(r"(?m)^session=(\S+):(\d+) (\S+):(\d+)", result.text)
         connections = [Connection(*session) for session in sessions]
-        firewall = backend(rule.name, result.text)
-        if rule.opens_everything:
-            warn_of_open_ports(rule.name, ctx)
-        if rule.entries and firewall.note:
-            ctx.warn("ufw is inactive, so its rules have no effect: allow SSH, then run ufw enable")
-        return FirewallState(firewall, connections)
+        return FirewallState(backend(rule.name, result.text), connections)
+
+    def warnings(
+        self, rule: Rule, state: FirewallState, _diff: Diff, _ctx: TaskContext
+    ) -> list[str]:
+        found = [open_ports_warning(rule.name)] if rule.opens_everything else []
+        if rule.entries and state.firewall.note:
+            found.append("ufw is inactive, so its rules have no effect: allow SSH, then enable it")
+        return found
 
     def diff(self, rule: Rule, state: FirewallState) -> Diff:
         """Compare the entries; raise if the change could prevent the next login."""

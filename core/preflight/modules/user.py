@@ -188,6 +188,7 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     home_exists: bool = False
     home_missing: bool = False
     shell: str = ""
+    shell_missing: bool = False  # the requested one
     groups: list[str] = []
     password: str = ""
 
@@ -223,9 +224,20 @@ class UserModule(StateModule[UserParams, Account]):
         if missing and params.ensure == "present" and not ctx.pending_paths:
             message = f"cannot add {params.name} to {', '.join(missing)}"
             raise ModuleError(f"{message}: no such group; create it first with a group task")
-        if params.ensure == "present":
-            _warn(params, ctx, has_shell="noshell" not in fields(result.text))
-        return account
+        return msgspec.structs.replace(account, shell_missing="noshell" in fields(result.text))
+
+    def warnings(
+        self, params: UserParams, account: Account, _diff: Diff, ctx: TaskContext
+    ) -> list[str]:
+        """Warn about params that the account tools accept, but that prevent every login."""
+        found: list[str] = []
+        if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.password_hash):
+            problem = f"password_hash of {params.name} is not a hash, so no password matches it"
+            found.append(f"{problem}: use password for plain text")
+        is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
+        if account.shell_missing and not (is_barrier or ctx.pending_paths):
+            found.append(f"{params.name} cannot log in until the shell {params.shell} is installed")
+        return found if params.ensure == "present" else []
 
     def diff(self, params: UserParams, account: Account) -> Diff:
         title = self.title(params)
@@ -277,16 +289,6 @@ def bind_user(args: Args) -> UserParams:
     if params.ensure == "absent" and params.name == "root":
         raise invalid("root is never removed")
     return params
-
-
-def _warn(params: UserParams, ctx: TaskContext, *, has_shell: bool) -> None:
-    """Warn about params that the account tools accept, but that prevent every login."""
-    if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.password_hash):
-        problem = f"password_hash of {params.name} is not a hash, so no password matches it"
-        ctx.warn(f"{problem}: use password for plain text")
-    is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
-    if not (has_shell or is_barrier or ctx.pending_paths):
-        ctx.warn(f"{params.name} cannot log in until the shell {params.shell} is installed")
 
 
 def _preamble(params: UserParams) -> str:

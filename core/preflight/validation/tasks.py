@@ -211,7 +211,7 @@ def _source_error(module: str, param: str, source: str, path: Path) -> str:
 def _missing_sources(task: TaskSpec, folder: Path) -> Iterator[Problem]:
     for name in BUILTINS[task.module].sources:
         source = task.params.get(name)
-        if not isinstance(source, str) or has_template(source):
+        if not source or not isinstance(source, str) or has_template(source):
             continue
         path = resolve_source(source, task.folders(folder)).absolute()
         if message := _source_error(task.module, name, source, path):

@@ -73,9 +73,9 @@ async def test_user_unit_is_started_repaired_and_reloaded(vm, bench):
 async def test_ufw_rule_is_repaired_and_never_locks_out(vm, bench, project):
     ssh = {"name": "Our $SSH", "ports": 22, "remote_addresses": "10.0.2.0/24"}
     assert "until ufw is enabled" in (await bench.apply("firewall_rule", **ssh)).message
-    assert any("ufw is inactive" in line for _, line in bench.lines)
     vm.run("ufw deny proto tcp from 10.0.2.0/24 to any port 22")
     await bench.converge("firewall_rule", **ssh)
+    assert any("ufw is inactive" in line for _, line in bench.lines)
     assert "--dport 22 -s 10.0.2.0/24 -j ACCEPT" in vm.run("cat /etc/ufw/user.rules")
     project.write({"firewall_rule": {**ssh, "ensure": "absent"}})
     assert "could lock out SSH from 10.0.2.2 to port 22" in project.run("apply", code=1)

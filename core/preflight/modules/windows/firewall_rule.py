@@ -133,9 +133,9 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
     )
 
 
-def warn_of_open_ports(name: str, ctx: TaskContext) -> None:
-    """Warn about a rule that admits everyone to every port without saying so."""
-    ctx.warn(f"the rule {name} opens every port to everyone: set ports, or write ports: any")
+def open_ports_warning(name: str) -> str:
+    """Return the warning for a rule that admits everyone to every port without saying so."""
+    return f"the rule {name} opens every port to everyone: set ports, or write ports: any"
 
 
 def _has_ports(settings: dict[str, object]) -> bool:
@@ -280,11 +280,11 @@ def _summary(rule: Rule) -> str:
 
 
 class WindowsFirewallRule(ScriptedModule[DesiredRule, FirewallState]):
-    async def inspect(self, desired: DesiredRule, ctx: TaskContext) -> FirewallState:
-        state = await super().inspect(desired, ctx)
-        if desired.opens_everything and not state.rules:  # an existing rule keeps its limits
-            warn_of_open_ports(desired.name, ctx)
-        return state
+    def warnings(
+        self, desired: DesiredRule, state: FirewallState, _diff: Diff, _ctx: TaskContext
+    ) -> list[str]:
+        is_open = desired.opens_everything and not state.rules  # an existing rule keeps its limits
+        return [open_ports_warning(desired.name)] if is_open else []
 
 
 MODULE = WindowsFirewallRule(

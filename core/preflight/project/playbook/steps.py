@@ -140,7 +140,7 @@ class StepReader:
             module=module,
             params=as_dict(params),
             id=as_str(fields.get("id")),
-            when=_join_conditions(parsed.when),
+            when=None if parsed.when == "" else _join_conditions(parsed.when),
             depends_on=_references(parsed.depends_on),
             on_change=_references(parsed.on_change),
             tags=split_names(parsed.tags),
@@ -206,7 +206,7 @@ class StepReader:
         self.reject_templates((*base, "tags"), fields.get("tags"))
         self.reject_templates((*base, "uses"), fields.get("uses"))
         self.check_templates((*base, "for_each"), fields.get("for_each"))
-        self._check_conditions((*base, "when"), fields.get("when"), names)
+        self._check_conditions((*base, "when"), fields.get("when") or None, names)
 
     def _check_conditions(self, path: KeyPath, value: object, names: tuple[str, ...]) -> None:
         known = len(self.problems)
