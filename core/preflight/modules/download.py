@@ -1,4 +1,42 @@
-"""The ``download`` module: fetch a URL into a file on the target."""
+"""Fetches a file over HTTP or HTTPS.
+
+It appears at `dest` only when it is complete and its checksum matches. A dry run does not contact
+the server. A [bundle](../bundles.md) downloads when it is applied, so use `file` for a target
+without a network.
+
+```yaml
+- download:
+    url: https://media.example.org/player-2.4.zip
+    dest: /var/cache/player-2.4.zip
+    checksum: sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+- archive:
+    remote_src: /var/cache/player-2.4.zip
+    dest: /opt/player/releases/2.4
+    strip_components: 1
+```
+
+## Requests
+
+Both values of `via` give the file that `curl -L` would, with the cookies that redirects set. The
+user agent is `preflight`. These differences are deliberate:
+
+- `headers` and credentials never follow a redirect to another host, port or scheme.
+- Without `checksum`, a redirect from HTTPS to HTTP is refused, and an HTML page that is saved under
+  another extension gives a warning.
+- Only the statuses 200 and 203 deliver a file.
+- A file that the server sends with `Content-Encoding: gzip` is fetched again and unpacked, and
+  other compressions are refused. It stays as sent if that matches `checksum`. Without one, it stays
+  if `url` or `dest` has an extension such as `.gz`, or `headers` has `Accept-Encoding`.
+
+## Interruptions
+
+With a `checksum`, a download resumes at once while it makes progress, and on a target also in the
+next run. That run stops a download that a lost connection has left running. If the server rejects
+the request for the rest, the file is fetched whole. A file that does not fit on the disk is
+refused, and its partial data is removed.
+
+Progress and `--bandwidth-limit` cover only the upload from the controller.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +44,7 @@ import math
 import re
 import secrets
 from collections.abc import Sequence
-from functools import partial
+from contextlib import suppress
 from typing import Annotated, Literal
 
 import msgspec
@@ -21,6 +59,7 @@ from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import PathState, expect_file, expect_writable
 from preflight.modules.support.params import (
     Account,
@@ -33,24 +72,28 @@ from preflight.modules.support.params import (
     refuse_windows_path,
 )
 from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.redaction import is_private_mode
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.target_files import (
-    FILES,
+    diff_leftover,
     inspect_path,
     open_staging_beside,
+    remove_leftover,
     remove_staging,
 )
-from preflight.modules.support.transfer.http import (
-    Request,
-    display_url,
-    fetch,
-    normalize_url,
-    send_from_controller,
+from preflight.modules.support.transfer.downloads import (
+    ControllerSpool,
+    Download,
+    Spool,
+    TargetSpool,
 )
 from preflight.modules.support.transfer.scratch import shared_scratch
 from preflight.modules.support.transfer.staging import folders_of, staged_name
+from preflight.modules.support.transfer.urls import display_url, parse_url
 from preflight.project.settings import Duration, parse_duration
 
+_COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
+_NOT_A_PAGE = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
 _Checksum = Annotated[
     str,
     Meta(pattern=r"^(sha256:|SHA256:)?[0-9a-fA-F]{64}$", description="a SHA-256 of 64 hex digits"),
@@ -58,22 +101,33 @@ _Checksum = Annotated[
 
 
 class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Without ``checksum``, an existing file is kept. ``timeout`` is an idle timeout."""
-
     url: str
+    """The address. It may start with `user:password@` for basic authentication. Certificates are
+    verified against the store of the machine that fetches it."""
     dest: Path_
+    """The file on the target. Missing parents are created."""
     checksum: _Checksum | None = None
+    """The SHA-256, with or without `sha256:`. A file that differs is downloaded again. Without it,
+    any existing file is accepted, and a review cannot vouch for the content."""
     headers: dict[str, Scalar] = {}
+    """Request headers, whose values may hold [secrets](../secrets.md), as in
+    `Authorization: "Bearer {{ secret('token') }}"`. They appear on no command line."""
     via: Literal["target", "controller"] = "target"
+    """The machine that fetches it. A POSIX target needs `curl`. The controller uploads the file,
+    and targets that need it at the same time share one download."""
     timeout: Duration = "1m"
+    """The maximum time without data from the server."""
     mode: Mode | int | None = None
+    """The octal permissions, as for [file](file.md#permissions). POSIX only."""
     owner: Account | None = None
+    """The name or ID of its user. POSIX only."""
     group: Account | None = None
+    """The name or ID of its group. POSIX only."""
 
     def __post_init__(self) -> None:
         if self.dest.endswith(("/", "\\")):
             raise ValueError(f"dest {self.dest!r} names a folder: add the file name")
-        for name, value in self.request("").headers.items():
+        for name, value in self.download.headers:
             if not re.fullmatch(r"[A-Za-z0-9_.-]+", name):
                 raise ValueError(f"{name!r} is not a valid header name")
             if not (value.isascii() and value.isprintable()):
@@ -90,24 +144,29 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         """The desired mode, owner and group."""
         return Permissions.of(self.mode, self.owner, self.group)
 
-    def request(self, path: str, offset: int = 0) -> Request:
-        """Return the request that writes to ``path``."""
-        headers = {name: as_text(value).strip() for name, value in self.headers.items()}
-        timeout_s = max(1, math.ceil(parse_duration(self.timeout)))
-        return Request(normalize_url(self.url), headers, timeout_s, path, offset)
+    @property
+    def download(self) -> Download:
+        """What to fetch. Raises ``ValueError`` for an unusable URL."""
+        path = parse_url(self.url).path
+        headers = tuple((name, as_text(value).strip()) for name, value in self.headers.items())
+        is_compressed = any(map(_COMPRESSED_NAME.search, (path, self.dest)))
+        accepts_encoding = "accept-encoding" in map(str.lower, self.headers)
+        return Download(self.url, headers, self.sha256, is_compressed or accepts_encoding)
+
+    def is_private(self, state: PathState) -> bool:
+        """Return whether the file is or will be private, so that its digest must not be shown."""
+        return state.private or is_private_mode(self.permissions.mode)
 
 
 class DownloadModule(StateModule[DownloadParams, PathState]):
     """Inspects only the file, so a check never contacts the server."""
 
     def bind(self, args: Args) -> DownloadParams:
-        """Validate the params for a POSIX target."""
         params = bind(args, DownloadParams)
         refuse_windows_path("dest", params.dest)
         return params
 
     def title(self, params: DownloadParams) -> str:
-        """Return the destination."""
         return params.dest
 
     def resources(self, _params: DownloadParams, state: PathState) -> Sequence[Resource]:
@@ -120,13 +179,12 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         return await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard)
 
     def diff(self, params: DownloadParams, state: PathState) -> Diff:
-        """Compare existence, checksum and permissions."""
         path, missing = params.dest, state.kind == "missing"
         expect_file(path, state)
         outdated = missing or params.sha256 not in ("", state.sha256)
         changes = params.permissions.diff(path, state, replaced=outdated)
         if not outdated:
-            return Diff(changes=changes)
+            return Diff(changes=changes + diff_leftover(path, state))
         if not state.link:
             expect_writable(path, state)
         before = None if missing else f"sha256 {state.sha256}"
@@ -137,17 +195,31 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             message=f"{path} would be downloaded",
         )
 
+    def redact(
+        self, params: DownloadParams, state: PathState, changes: list[Change], _ctx: TaskContext
+    ) -> list[Change]:
+        return [
+            Change(
+                path=change.path, before=change.before and "another file", after="a downloaded file"
+            )
+            if change.path == params.dest and params.is_private(state)
+            else change
+            for change in changes
+        ]
+
     async def change(
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Fetch and verify the file, move it into place, and set its permissions."""
         path, permissions = params.dest, params.permissions
+        if not diff.steps:
+            await remove_leftover(state, ctx)
         if diff.steps:
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
             download = _via_target if params.via == "target" else _via_controller
             try:
-                await download(params, state.real_path, ctx)
+                await download(params, state, ctx)
             except (ModuleError, OSError) as exc:
                 cause = exc if isinstance(exc, ModuleError) else ModuleError(str(exc))
                 # mask first: a truncated secret would no longer match
@@ -158,61 +230,73 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         return Applied(message=f"downloaded {path}" if diff.steps else "")
 
 
-async def _via_target(params: DownloadParams, path: str, ctx: TaskContext) -> None:
-    """Download beside ``path``. Only a checksum makes it safe to resume a partial file."""
-    folders, sha256 = folders_of(ctx), params.sha256
-    staging, name = await open_staging_beside(path, ctx), staged_name("download", sha256)
-    root, send = staging.root, partial(FILES.of(ctx).send, ctx=ctx)
-    if stale := [other for other in staging.entries if other != name]:
+async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext) -> None:
+    folders, path, name = folders_of(ctx), state.real_path, staged_name("download", params.sha256)
+    staging = await open_staging_beside(path, ctx)
+    root = staging.root
+    if stale := [other for other in staging.entries if other != name or not params.sha256]:
         await folders.discard(root, stale)
-    size = staging.entries[name].size if sha256 and name in staging.entries else 0
-    resumable, restarted = bool(sha256), False
+        staging = await folders.scan(root)
+    spool, actual = TargetSpool(staging, name, ctx), ""
     try:
-        while True:
-            offset = size
-            request = params.request(f"{root}/{name}", offset)
-            error = await fetch(request, send, has_checksum=bool(sha256))
-            entry = (await folders.scan(root)).entries.get(name)
-            size = entry.size if entry else 0
-            if error and resumable and size > offset:
-                ctx.warn(f"resuming the download: {error}")
-                continue
-            if error:
-                raise ModuleError(error)
-            (actual,) = await folders.digests(root, [name], flush=True)
-            if sha256 in ("", actual):
-                break
-            size = 0
-            if restarted or not offset:
-                raise _checksum_error(sha256, actual)
-            restarted = True  # the earlier part may have been damaged
+        actual = await _fetch(params, spool, ctx)
+        _expect_checksum(params, actual, state)
     except BaseException as exc:
-        if not resumable or (isinstance(exc, ModuleError) and not size):
+        if actual or not params.sha256 or (isinstance(exc, ModuleError) and not spool.size):
             await remove_staging(root, ctx)
         raise
-    await folders.commit_file(path, root, Part(name, "", size), params.permissions.mode)
+    await params.permissions.take_over(state, ctx)
+    await folders.commit_file(path, root, Part(name, "", spool.size), params.permissions.mode)
 
 
-async def _via_controller(params: DownloadParams, path: str, ctx: TaskContext) -> None:
-    async with shared_scratch(params.url, params.sha256, *params.headers.items()) as scratch:
+async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskContext) -> None:
+    async with shared_scratch(params.download) as scratch:
         file = scratch.path / "download"
         async with scratch.lock:
             if not file.exists():
                 unfinished = scratch.path / secrets.token_hex(8)
-                request, has_checksum = params.request(str(unfinished)), bool(params.sha256)
-                if error := await fetch(request, send_from_controller, has_checksum=has_checksum):
-                    raise ModuleError(error)
-                unfinished.replace(file)
+                try:
+                    await _fetch(params, ControllerSpool(unfinished), ctx)
+                    unfinished.replace(file)
+                finally:
+                    with suppress(OSError):
+                        unfinished.unlink()
         content = await content_at(file)
-        if params.sha256 not in ("", content.sha256):
-            raise _checksum_error(params.sha256, content.sha256)
-        await put_content(path, content, params.permissions.mode, ctx)
+        _expect_checksum(params, content.sha256, state)
+        if not content.is_staged:
+            await remove_leftover(state, ctx)
+        await params.permissions.take_over(state, ctx)
+        await put_content(state.real_path, content, params.permissions.mode, ctx)
 
 
-def _checksum_error(expected: str, actual: str) -> ModuleError:
-    return ModuleError(f"its SHA-256 is {actual}, expected {expected}: check url and checksum")
+async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
+    """Fill the spool, and return its SHA-256."""
+    timeout_s = max(1, math.ceil(parse_duration(params.timeout)))
+    actual, response = await params.download.run(spool, timeout_s, ctx)
+    is_page = response.header("content-type").lower().startswith("text/html")
+    if is_page and not params.sha256 and _NOT_A_PAGE.search(params.dest):
+        problem = f"the server sent a web page for {params.dest}, perhaps for a login"
+        ctx.warn(f"{problem}, and later runs keep it: check url, and set checksum")
+    return actual
+
+
+def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> None:
+    if params.sha256 not in ("", actual):
+        found = "differs" if params.is_private(state) else f"is {actual}, expected {params.sha256}"
+        raise ModuleError(f"its SHA-256 {found}: check url and checksum")
 
 
 BUILTIN = Builtin(
-    DownloadParams, ByRuntime(DownloadModule(), "download"), Requirements(runtimes=EVERYWHERE)
+    DownloadParams,
+    ByRuntime(DownloadModule(), "download"),
+    Requirements(runtimes=EVERYWHERE),
+    category="files",
+    elevation=in_protected_folder("dest"),
+    ansible={"get_url": "{url: 'https://example.org/film.mp4', dest: /srv/film.mp4}"},
+    param_hints={
+        "url_username": "write the url as https://user:password@host/path",
+        "url_password": "write the url as https://user:password@host/path",
+        "force": "set 'checksum': a file that differs is downloaded again",
+    },
+    creates_files=True,
 )

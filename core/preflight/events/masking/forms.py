@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import string
 from base64 import b64encode
 from collections.abc import Iterator
 from urllib.parse import quote, quote_plus
@@ -64,7 +65,8 @@ def _quoted(text: str) -> Iterator[str]:
     yield html.escape(text)
     yield html.escape(text, quote=False)
     try:
-        for url in (quote(text, safe=""), quote(text), quote_plus(text)):
+        as_download = quote(text, safe=string.punctuation.replace("\\", ""))
+        for url in (quote(text, safe=""), quote(text), quote_plus(text), as_download):
             yield url
             yield re.sub("%..", lambda match: match.group().lower(), url)
     except UnicodeEncodeError:

@@ -68,7 +68,7 @@ class _PosixFiles(TargetFiles):
         return await ctx.exec(f"PATH=$PATH:/usr/sbin:/sbin\n{shlex.join(argv)}", stream=True)
 
     async def send(self, request: Request, ctx: TaskContext) -> Response:
-        return await send_with_curl(ctx, request)
+        return await send_with_curl(request, ctx)
 
 
 FILES = ByRuntime[TargetFiles](_PosixFiles(), "target_files", "FILES")

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.modules.download import DownloadParams
 from preflight.modules.support.transfer.http import Request, Response, fetch
 from preflight.modules.support.transfer.scratch import shared_scratch
 from tests.support.content import CHECKSUM, FILM, serve, web
@@ -94,7 +95,9 @@ async def test_recovers_from_a_cancel_and_a_damaged_part(bench, web, film, via):
 
 
 async def test_overlapping_tasks_share_a_download(bench, web, film):
-    async with shared_scratch(web.url, "") as scratch:  # a target that is still uploading
+    async with shared_scratch(
+        DownloadParams(url=web.url, dest="a").download
+    ) as scratch:  # a target that is still uploading
         for name in "ab":
             await bench.apply("download", url=web.url, dest=f"{film}{name}", via="controller")
     assert (len(web.requests), scratch.path.exists()) == (1, False)
@@ -122,11 +125,13 @@ async def test_https_needs_a_trusted_certificate_for_the_host(bench, film, monke
 
 async def test_redirect_to_http_needs_a_checksum():
     async def send(request):
-        return Response(302, "http://127.0.0.1/") if "https" in request.url else Response(200)
+        if "https" in request.url:
+            return Response(status=302, headers=["Location: http://127.0.0.1/"])
+        return Response(status=200, has_file=True)
 
     request = Request("https://127.0.0.1/", {}, 1, "")
-    assert "from HTTPS to HTTP" in await fetch(request, send, has_checksum=False)
-    assert await fetch(request, send, has_checksum=True) == ""
+    assert "from HTTPS to HTTP" in (await fetch(request, send, has_checksum=False)).error
+    assert (await fetch(request, send, has_checksum=True)).error == ""
 
 
 @pytest.mark.parametrize(

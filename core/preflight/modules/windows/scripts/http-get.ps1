@@ -2,15 +2,50 @@
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 
+# This script may outlive its connection. The next run stops it by removing this file.
+$claim = "$($Params.path).$([guid]::NewGuid().ToString('N').Substring(0, 8))"
+
 # Waiting in short steps lets a cancel stop the script.
 function Wait-Result([object]$Task) {
     $clock = [Diagnostics.Stopwatch]::StartNew()
-    while (-not $Task.Wait(200)) {
+    do {
         if ($clock.Elapsed.TotalSeconds -ge $Params.timeout_s) {
             throw "the server sent no data for $($Params.timeout_s) s"
         }
-    }
+        $isDone = $Task.Wait(200)
+        if (-not [IO.File]::Exists($claim)) {
+            throw 'another run has taken over the download'
+        }
+    } while (-not $isDone)
     $Task.Result
+}
+
+# The script of an earlier run needs a moment to close the file.
+function Open-Part {
+    foreach ($attempt in 1..50) {
+        try {
+            return [IO.FileStream]::new([string]$Params.path, 'OpenOrCreate', 'Write', 'Read', 1)
+        }
+        catch [IO.IOException] {
+            if ($attempt -eq 50) {
+                throw
+            }
+            Start-Sleep -Milliseconds 100
+        }
+    }
+}
+
+function Get-HeaderLines([object]$Response) {
+    if ($Response.Headers.Location) {
+        "Location:$($Response.Headers.Location.OriginalString)"
+    }
+    foreach ($headers in $Response.Headers, $Response.Content.Headers) {
+        foreach ($header in $headers.GetEnumerator()) {
+            foreach ($value in $header.Value) {
+                "$($header.Key):$value"
+            }
+        }
+    }
 }
 
 Add-Type -AssemblyName System.Net.Http
@@ -24,32 +59,42 @@ $handler.AllowAutoRedirect = $false
 $handler.UseCookies = $false
 $client = [Net.Http.HttpClient]::new($handler)
 $client.Timeout = [Threading.Timeout]::InfiniteTimeSpan
-$result = @{ status = 0; location = ''; error = '' }
+$result = @{ status = 0; headers = @(); has_file = $false; too_large = $false; error = '' }
 $response = $null
 $file = $null
 try {
+    [IO.File]::Create($claim).Close()
     $headers = $client.DefaultRequestHeaders
     foreach ($header in $Params.headers) {
         $parts = $header -split ':', 2
         [void]$headers.TryAddWithoutValidation($parts[0], [string]$parts[1])
-    }
-    if (-not $headers.Contains('User-Agent')) {
-        $headers.Add('User-Agent', 'preflight')
     }
     if ($Params.offset) {
         $headers.Add('Range', "bytes=$($Params.offset)-")
     }
     $response = Wait-Result ($client.GetAsync([string]$Params.url, [Net.Http.HttpCompletionOption]::ResponseHeadersRead))
     $result.status = [int]$response.StatusCode
-    $result.location = [string]$response.Headers.Location.OriginalString
-    if ($result.status -eq 200 -or $result.status -eq 206) {
-        $mode = [IO.FileMode]::Create
-        if ($result.status -eq 206) {
-            $mode = [IO.FileMode]::Append
+    $result.headers = @(Get-HeaderLines $response)
+    $content = $response.Content.Headers
+    [long]$start = 0
+    if ($result.status -eq 206 -and $Params.offset -eq $content.ContentRange.From) {
+        $start = $Params.offset
+    }
+    if ($start -or $result.status -in 200, 203) {
+        $result.has_file = $true
+        $end = $start + [long]$content.ContentLength
+        if ($null -ne $Params.max_bytes -and $end -gt $Params.max_bytes) {
+            $result.too_large = $true
+            throw 'it is too large'
         }
-        $file = [IO.FileStream]::new([string]$Params.path, $mode, [IO.FileAccess]::Write)
-        $end = $file.Position + [long]$response.Content.Headers.ContentLength
+        $file = Open-Part
+        $file.SetLength($start)
+        $file.Position = $start
         $body = Wait-Result ($response.Content.ReadAsStreamAsync())
+        if ($Params.decode -and "$($content.ContentEncoding)" -match 'gzip') {
+            $body = [IO.Compression.GZipStream]::new($body, [IO.Compression.CompressionMode]::Decompress)
+            $end = 0
+        }
         $buffer = [byte[]]::new(1048576)
         do {
             $count = Wait-Result ($body.ReadAsync($buffer, 0, $buffer.Length))
@@ -68,6 +113,9 @@ finally {
         if ($resource) {
             $resource.Dispose()
         }
+    }
+    if ([IO.File]::Exists($claim)) {
+        [IO.File]::Delete($claim)
     }
 }
 Send-PreflightResult $result

@@ -1,0 +1,83 @@
+"""The controller's HTTP client. It is slow to import."""
+
+from __future__ import annotations
+
+import gzip
+import urllib.request
+import zlib
+from collections.abc import Callable
+from functools import partial
+from http import HTTPStatus
+from http.client import BadStatusLine, HTTPException, HTTPResponse, IncompleteRead
+
+import msgspec
+
+from preflight.modules.support.transfer.http import ENDED_EARLY, WHOLE_FILE, Request, Response
+from preflight.modules.support.transfer.scratch import run_abandonable
+
+_BLOCK_BYTES = 256 * 1024
+_ERRORS = (OSError, HTTPException, EOFError, zlib.error)
+
+
+async def send_from_controller(request: Request) -> Response:
+    """Send one request from this process."""
+    try:
+        return await run_abandonable(partial(_send, request))
+    except _ERRORS as exc:
+        return Response(error=_describe(exc))
+
+
+def _send(request: Request, checkpoint: Callable[[], None]) -> Response:
+    opener = urllib.request.OpenerDirector()  # without a handler for redirects
+    opener.add_handler(urllib.request.ProxyHandler())
+    opener.add_handler(urllib.request.UnknownHandler())
+    opener.add_handler(urllib.request.HTTPHandler())
+    opener.add_handler(urllib.request.HTTPSHandler())
+    # http.client represents the bytes of a header as Latin-1.
+    headers = {
+        name: value.encode(errors="surrogateescape").decode("latin-1")
+        for name, value in request.headers.items()
+    }
+    if request.offset:
+        headers["Range"] = f"bytes={request.offset}-"
+    http_request = urllib.request.Request(request.url, headers=headers)
+    with opener.open(http_request, timeout=request.timeout_s) as reply:
+        lines = [
+            f"{name}:{value}".encode("latin-1").decode(errors="surrogateescape")
+            for name, value in reply.getheaders()
+        ]
+        response = Response(status=reply.status, headers=lines)
+        is_rest = request.offset and reply.status == HTTPStatus.PARTIAL_CONTENT
+        if is_rest and response.header("content-range").startswith(f"bytes {request.offset}-"):
+            start = request.offset
+        elif reply.status in WHOLE_FILE:
+            start = 0
+        else:
+            return response
+        too_large = (
+            request.max_bytes is not None and start + (reply.length or 0) > request.max_bytes
+        )
+        error = "it is too large" if too_large else _save(reply, request, start, checkpoint)
+        return msgspec.structs.replace(response, has_file=True, too_large=too_large, error=error)
+
+
+def _save(reply: HTTPResponse, request: Request, start: int, checkpoint: Callable[[], None]) -> str:
+    """Write the body from position ``start``, and return an error message or ""."""
+    is_encoded = "gzip" in reply.getheader("Content-Encoding", "").lower()
+    body = gzip.GzipFile(fileobj=reply) if request.decode and is_encoded else reply
+    try:
+        with open(request.path, "ab" if start else "wb") as file:
+            while block := body.read1(_BLOCK_BYTES):
+                checkpoint()
+                file.write(block)
+    except _ERRORS as exc:
+        return _describe(exc)
+    return ENDED_EARLY if reply.length else ""
+
+
+def _describe(error: Exception) -> str:
+    if isinstance(error, BadStatusLine):  # its text may repeat the request, with its secrets
+        return "the server did not answer in HTTP: check the scheme and port in url"
+    if isinstance(error, IncompleteRead | EOFError):
+        return ENDED_EARLY
+    return str(getattr(error, "reason", None) or error)
