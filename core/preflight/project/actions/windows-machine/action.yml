@@ -9,6 +9,7 @@ inputs:
   disable_new_network_prompt: {type: bool, default: true, description: "suppress the network location prompt"}
 
 tasks:
+  # The hostname module refuses the names of more than 15 characters that this accepts.
   - name: Name the machine
     when: "{{ computer_name != '' }}"
     powershell:
@@ -19,11 +20,7 @@ tasks:
 
   - name: Set the time zone
     when: "{{ timezone != '' }}"
-    powershell:
-      env: {ZONE: "{{ timezone }}"}
-      args: [change]
-      file: timezone.ps1
-      check_file: timezone.ps1
+    timezone: {name: "{{ timezone }}"}
 
   - name: Allow long paths
     registry:
