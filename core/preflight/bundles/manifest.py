@@ -95,7 +95,6 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 def encode_manifest(manifest: Manifest) -> bytes:
-    """Encode a manifest as indented, deterministic JSON."""
     return msgspec.json.format(msgspec.json.encode(manifest, order="deterministic")) + b"\n"
 
 

@@ -64,7 +64,6 @@ class StageConfig(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def bundle_name(playbook: str, machine: Machine) -> str:
-    """Return the file name of a bundle."""
     parts = playbook, machine.name, machine.os, machine.arch
     return "-".join(slug(part) for part in parts if part) + ".zip"
 

@@ -43,7 +43,7 @@ from preflight.run.state.digests import Digests, ensure_key, random_key
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.state.triggers import abandoned_triggers
 from preflight.run.target_run import TargetRun
-from preflight.run.task_details import task_sources
+from preflight.run.task_report import task_sources
 from preflight.secrets.usage import decrypt_plan_secrets
 
 if TYPE_CHECKING:

@@ -24,7 +24,6 @@ _MAX_LISTED = 5  # candidates of an ambiguous name
 
 
 def state_folder() -> Path:
-    """Return the per-user state folder."""
     return user_folder("XDG_STATE_HOME", ".local", "state")
 
 

@@ -79,7 +79,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def state_paths(self) -> StatePaths:
-        """The locations of the targets' state files."""
         request = self.request
         working_dir = request.folder or Path.cwd()
         file = working_dir / request.state_file if request.state_file is not None else None

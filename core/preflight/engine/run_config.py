@@ -185,7 +185,6 @@ class ModuleSet:
         return PluginModule(plugin, self._pool)
 
     def is_plugin(self, name: str) -> bool:
-        """Return whether a module is a plugin."""
         return not is_builtin(name, self._plugins)
 
     def requires(self, name: str) -> Requirements:

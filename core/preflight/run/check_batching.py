@@ -38,7 +38,6 @@ class PreparedCheck(msgspec.Struct, frozen=True, kw_only=True):
     secrets: dict[str, None]
 
     async def check(self) -> CheckResult:
-        """Run the check."""
         return await self.module.check(self.args, self.ctx)
 
 

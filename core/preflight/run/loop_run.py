@@ -95,7 +95,6 @@ class LoopRun:
 
     @property
     def needs_apply(self) -> bool:
-        """Whether any item is waiting to be applied."""
         return "due" in self.statuses
 
     @property
@@ -115,11 +114,9 @@ class LoopRun:
         await self._run_phase("check", module, "waiting")
 
     async def apply(self, module: Module) -> None:
-        """Apply every item that needs it."""
         await self._run_phase("apply", module, "due")
 
     def failed_applies(self) -> Iterator[FailedApply]:
-        """Yield the items that failed during the apply phase."""
         for index, error in self._failed_applies:
             args, ctx = self._items.args(index), self._context_for(index)
             yield FailedApply(args, ctx, self._checked[index], error)
@@ -138,7 +135,6 @@ class LoopRun:
         return "cancelled" in self.statuses
 
     def status(self) -> Status:
-        """Return the task's overall status."""
         present = set(self.statuses)
         for status in ("failed", "cancelled", "changed", "ignored", "ok"):
             if status in present:

@@ -39,7 +39,6 @@ class RetryingModule:
         self._retries = retries
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Check, retrying on failure."""
         return await self._retry(lambda: self._module.check(args, ctx), ctx)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:

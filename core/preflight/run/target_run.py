@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from typing import cast
@@ -27,16 +28,16 @@ from preflight.events import (
 )
 from preflight.interfaces.target import Target, WarningNotice
 from preflight.plan.planner import TargetPlan
+from preflight.project.nested import texts_in
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope, has_template
+from preflight.project.templating.scope import FindSecret, Scope, has_template
 from preflight.project.templating.template import render
 from preflight.run.background import BackgroundTasks
 from preflight.run.barriers import BarrierGroup
 from preflight.run.check_batching import check_directly
 from preflight.run.context import RunContext, TargetContext
 from preflight.run.custom_facts import collect_facts
-from preflight.run.derived_secrets import DerivedSecrets
 from preflight.run.limiter import Slot
 from preflight.run.offline_targets import connect_when_online
 from preflight.run.outcomes import Outcomes
@@ -59,7 +60,6 @@ class TargetRun:
 
     @property
     def counts(self) -> Counts:
-        """The number of tasks per status."""
         return self._outcomes.counts
 
     @property
@@ -184,7 +184,7 @@ class TargetRun:
         facts: dict[str, object] = {}
         if self._plan.needs_facts:
             facts = await collect_facts(target, self._plan.own_facts, self._warn)
-        secrets = DerivedSecrets(self._context.secret, self._context.hide)
+        secrets = _DerivedSecrets(self._context.secret, self._context.hide)
         return Scope(
             vars=self._plan.vars,
             facts=facts,
@@ -340,3 +340,27 @@ def _display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:
         return str(render(task.name, Scopes(scope).of(task)))
     except PreflightError:
         return task.name
+
+
+class _DerivedSecrets:
+    """Remembers the secrets that templates read, to recognise them as the input of a filter."""
+
+    def __init__(self, find: FindSecret, hide: Callable[[str], None]) -> None:
+        self._find = find
+        self._hide = hide
+        self._values: set[str] = set()
+
+    def find(self, name: str) -> str | bytes | None:
+        """Decrypt a secret and remember its value."""
+        value = self._find(name)
+        if isinstance(value, str):
+            self._values.add(value.strip())
+        return value
+
+    def mask_derived(self, source: object, result: object) -> None:
+        """Mask every string in ``result`` if ``source`` is a secret."""
+        if isinstance(source, str) and source.strip() in self._values:
+            for text in texts_in(result):
+                if text.strip() and text.strip() not in self._values:
+                    self._values.add(text.strip())
+                    self._hide(text)

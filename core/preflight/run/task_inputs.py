@@ -112,7 +112,6 @@ class TaskInputs:
                     yield index, loop_items.args(index), loop_items.renderer(index)
 
     def verify_folders(self, verify: VerifyFolder) -> None:
-        """Pass every source folder of every item to ``verify``."""
         if not any(map(self.is_source, self.spec.params)):
             return
         for _, args, _ in self.items(self.spec.params, self.scope):

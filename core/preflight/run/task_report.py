@@ -1,18 +1,26 @@
-"""Emit the start, output and result events of one task on one target."""
+"""Report a task: its source location, and its start, output and result on a target."""
 
 from __future__ import annotations
 
+import os
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from typing import cast
+
+import msgspec
 
 from preflight.errors import PreflightError
-from preflight.events import Change, Phase, Status, TaskFinished, TaskStarted
-from preflight.project.playbook.model import TaskSpec
+from preflight.events import Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
+from preflight.events.masking import MASK
+from preflight.events.masking.names import is_sensitive_name
+from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
 from preflight.run.output import TaskOutputBuffer
-from preflight.run.task_details import display_params
+
+MAX_PARAM_CHARS = 1000
+"""The maximum length of a param in an event, since file content can be megabytes."""
 
 
 class TaskReport:
@@ -93,7 +101,6 @@ class TaskReport:
     def finished(
         self, status: Status, *, reason: str = "", message: str = "", error: str = ""
     ) -> Status:
-        """Emit ``task_finished`` and return ``status``."""
         # Output must precede the result. A killed task may have stopped in the middle of a secret.
         (self.output.flush if status == "cancelled" else self.output.end)()
         self.has_changed |= status == "changed"
@@ -119,3 +126,56 @@ class TaskReport:
             )
         )
         return status
+
+
+def task_sources(playbook: Playbook) -> list[TaskSource]:
+    """Return each task's absolute file name, line, conditions and tags."""
+    return [
+        TaskSource(
+            key=task.key,
+            file=os.path.abspath(task.file if task.file.name else playbook.path),
+            line=task.line,
+            when=_conditions(task),
+            tags=task.tags,
+        )
+        for task in playbook.tasks
+    ]
+
+
+def _conditions(task: TaskSpec) -> list[str]:
+    outer = [action.when for action in task.actions][::-1]
+    return [str(when) for when in (*outer, task.when) if when is not None]
+
+
+def display_params(args: Mapping[str, object], mask: Callable[[str], str]) -> dict[str, str]:
+    """Return each param as text, using JSON for other types.
+
+    Masking precedes truncation, so no prefix of a secret survives. Values with names such as
+    ``password`` are masked even if the playbook has them in plain text.
+    """
+    return {
+        name: _truncate(mask(_text(_mask_by_name(value, name)))) for name, value in args.items()
+    }
+
+
+def _mask_by_name(value: object, name: str) -> object:
+    if isinstance(value, dict):
+        items = cast("dict[object, object]", value).items()
+        return {key: _mask_by_name(item, str(key)) for key, item in items}
+    if isinstance(value, list):
+        return [_mask_by_name(item, name) for item in cast("list[object]", value)]
+    return MASK if value and is_sensitive_name(name) else value
+
+
+def _text(value: object) -> str:
+    if isinstance(value, str):
+        return value
+    try:
+        return msgspec.json.encode(value, enc_hook=str).decode()
+    except (TypeError, ValueError, OverflowError):  # YAML can express more than JSON
+        return str(value)
+
+
+def _truncate(text: str) -> str:
+    more = len(text) - MAX_PARAM_CHARS
+    return f"{text[:MAX_PARAM_CHARS]}… and {more} more characters" if more > 0 else text

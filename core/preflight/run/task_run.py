@@ -133,7 +133,6 @@ class TaskRun:
         )
 
     def skip(self, reason: Reason, message: str = "") -> Status:
-        """Report the task as skipped."""
         return self.report.finished("skipped", reason=reason, message=message)
 
     def stopped(self, stop: Stopped) -> Status:
@@ -297,7 +296,6 @@ class TaskRun:
         return self._finish_loop(items)
 
     def _finish_loop(self, items: LoopRun) -> Status:
-        """Report the aggregate result of the loop."""
         status = items.status()
         self.report.needs_restart = items.needs_restart
         if items.refusal is not None and status != "failed":

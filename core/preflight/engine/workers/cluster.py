@@ -53,9 +53,7 @@ class _Client(Protocol):
         """Call a function in dask processes, bypassing the task scheduler."""
         ...
 
-    async def close(self) -> None:
-        """Disconnect from the cluster."""
-        ...
+    async def close(self) -> None: ...
 
 
 class ClusterChannel:
@@ -81,12 +79,10 @@ class ClusterChannel:
             raise ConfigError(f"--cluster: the worker at {self._address} can't be used: {problem}")
 
     def send(self, data: bytes) -> None:
-        """Queue lines for sending."""
         self._unsent += data
         self._wakeup.set()
 
     async def pump(self) -> None:
-        """Send queued data in order until the worker exits."""
         while await self._wakeup.wait() and not self._exit_reason:
             self._wakeup.clear()
             data, self._unsent = self._unsent, b""

@@ -53,7 +53,6 @@ class ProcessChannel:
             self._process.stdin.close()
 
     async def close(self) -> str:
-        """Stop the worker and describe how it exited."""
         self.close_stdin()
         try:
             async with asyncio.timeout(_STOP_TIMEOUT_S):

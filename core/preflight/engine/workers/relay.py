@@ -41,7 +41,6 @@ async def begin(key: str, version: str, folder: str, idle_timeout_s: float) -> s
 
 
 async def send(key: str, data: bytes) -> None:
-    """Forward lines to the worker."""
     if key in _workers:
         _workers[key].channel.send(data)
 

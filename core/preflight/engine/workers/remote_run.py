@@ -48,7 +48,6 @@ class RemoteTargetRun(TargetRun):
 
     @property
     def name(self) -> str:
-        """The target's name."""
         return self._name
 
     @property
@@ -118,7 +117,6 @@ class RemoteTargetRun(TargetRun):
         self._calls.put_nowait(call)
 
     def handle_event(self, event: Event) -> None:
-        """Update the target's progress from one of its events."""
         match event:
             case TaskStarted():
                 self._running[event.task] = event

@@ -103,7 +103,6 @@ class _MainProcess:
         self._replies: dict[Call, asyncio.Future[object]] = {}
 
     async def call(self, method: Method, target: str, task: str = "", limit: int = 0) -> object:
-        """Send a call and return its result."""
         call = Call(method=method, target=target, task=task, limit=limit)
         future = self._replies[call] = asyncio.Future[object]()
         self.send(call)

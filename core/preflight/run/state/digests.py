@@ -33,7 +33,6 @@ class Digests:
         return {name: self.of_value(value) for name, value in params.items()}
 
     def of_value(self, value: object) -> str:
-        """Return the digest of one value."""
         return hmac.digest(self._key, canonical_json(value), "sha256").hex()[:16]
 
 
@@ -46,7 +45,6 @@ def canonical_json(value: object) -> bytes:
 
 
 def random_key() -> bytes:
-    """Return a new key."""
     return secrets.token_bytes(_KEY_BYTES)
 
 

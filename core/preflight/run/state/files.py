@@ -147,7 +147,6 @@ class StatePaths(msgspec.Struct, frozen=True, kw_only=True):
 def state_paths(
     project: Path, working_dir: Path, file: Path | None, *, single_target: bool
 ) -> StatePaths:
-    """Return the locations of a project's state files."""
     folder = project / ".preflight" / "state"
     return StatePaths(
         folder=folder, working_dir=working_dir, file=file, single_target=single_target
