@@ -5,7 +5,9 @@ import os
 
 import pytest
 
+from tests.support.headless import Command
 from tests.support.site import Site, sh
+from tests.support.waiting import wait_until
 
 VALIDATOR = "#!/bin/sh\n[ -e {site}/failed ] && exit 0\ntouch {site}/failed\n{action}\nexit 1\n"
 LOOPS = [{}, {"for_each": [1]}]
@@ -51,6 +53,23 @@ def test_retry_makes_no_other_change(site, loop):
     save(site)
     assert "did not show" in apply(site, code=3)
     assert site.read("out") == "old"
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+def test_task_that_waited_for_another_run_replaces_nothing_unseen(site, loop):
+    out = str(site.folder / "out")
+    site.playbook({"file": {"dest": out, "content": "reviewed"}, **loop})
+    save(site)
+    hold = f"cd {site.folder}; touch locked; until [ -e go ]; do sleep .02; done"
+    other = {"dest": out, "content": "unseen", "validate": ["sh", "-c", hold, "%s"]}
+    site.write("other.yml", json.dumps({"tasks": [{"file": other}]}))
+    with Command(site.folder, "apply", "other.yml") as first:
+        wait_until((site.folder / "locked").exists)
+        with Command(site.folder, "apply", "--reviewed", "seen.json") as second:
+            second.wait_for("task_started", phase="apply")
+            site.write("go", "")
+            assert (first.finish(), second.finish()) == (0, 3)
+    assert site.read("out") == "unseen"
 
 
 def test_item_that_is_checked_again_may_change_the_paths_that_were_shown(site):

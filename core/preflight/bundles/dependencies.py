@@ -84,9 +84,13 @@ class BundledFolders(NamedTuple):
         cls, bundle: UnpackedBundle, plan: TargetPlan, sources: Mapping[str, SourceParams]
     ) -> BundledFolders:
         """Repeat the selection that ``stage`` made. ``plan`` must have no variable overrides."""
+
+        def list_nothing(_folder: Path, _exclude: Sequence[str]) -> list[str]:
+            return []
+
         tasks = [replace(task, ignore_errors=True) for task in plan.tasks]  # only warn
         unlisted = {
-            name: params._replace(list_folder=params.list_folder and (lambda *_: []))
+            name: params._replace(list_folder=params.list_folder and list_nothing)
             for name, params in sources.items()
         }
         machine, playbook = bundle.manifest.target, bundle.playbook.path

@@ -107,7 +107,9 @@ class TaskContext:
     checked_state: object = None  # see CheckResult.state
     verify_source: Callable[[str, Path], None] | None = None  # raises if changed since a review
     # Raises unless a review allows the changes that an item's latest inspection has found.
-    authorize: Callable[[TaskContext, Sequence[Change], str], None] = lambda *_: None
+    authorize: Callable[[TaskContext, Sequence[Change], str], None] = (
+        lambda _ctx, _changes, _message: None
+    )
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     batch_exec: BatchExec | None = None  # set while checks share a round trip

@@ -324,7 +324,7 @@ class TaskRun:
         for args, ctx, checked, error in failures:
             if isinstance(error, ReviewError) or error.reason in INTERRUPTED:
                 continue
-            quiet = replace(ctx, output=lambda *_: None, after_failure=False)
+            quiet = replace(ctx, output=lambda _stream, _line: None, after_failure=False)
             with suppress(PreflightError):
                 check = await module.check(args, quiet)
                 if check.needs_change and hash(tuple(check.changes)) == checked:

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import zipfile
@@ -219,7 +220,10 @@ def test_bundle_of_preflight_1_0_applies(site):
     task["Params"] = {"dest": f"{site.out}/words", "content": "{{ vars.word }}"}
     task["Scope"] = {"Vars": {"word": "old"}}
     second = {**task, "ID": "2", "Name": "More", "Scope": {"Vars": {"word": "new"}}}
-    inline = {"dest": f"{site.out}/more", "content_template": "{{ vars.word }}"}
+    inline = {
+        "dest": f"{site.out}/more",
+        "content_template": "{{ vars.word }} {{ target.hostname }}",
+    }
     second |= {"DependsOn": ["1"], "Params": inline}
     third = {**task, "ID": "3", "Params": {"dest": f"{site.out}/copy", "src": "beside"}}
     plan = json.dumps({"PlaybookName": "site", "Tasks": [task, second, third]}).encode()
@@ -233,7 +237,7 @@ def test_bundle_of_preflight_1_0_applies(site):
     result = site.run("apply", "--bundle", site.lobby, "-t", "lobby", cwd=site.stick)
     assert result.returncode == 0, result.stdout + result.stderr
     written = [(site.out / name).read_text() for name in ("words", "more", "copy")]
-    assert written == ["old", "new", "carried by hand"]
+    assert written == ["old", f"new {socket.gethostname()}", "carried by hand"]
 
 
 def test_large_integers_and_package_tasks_survive_staging(site):
@@ -567,6 +571,10 @@ def test_conditional_reboot_asks_the_system_and_never_restarts_it(site, tmp_path
     result = preflight(site.out, "apply", "--bundle", str(site.stick), "-t", "lobby", env=env)
     assert (result.code, "RESTART REQUIRED" in result.err) == (needed, bool(needed)), result
     assert "reboot" not in (tmp_path / "calls").read_text()
+    (record,) = (site.stick / "runs").glob("*/events.ndjson")
+    events = map(json.loads, record.read_text().splitlines())
+    (finished,) = (event for event in events if event["type"] == "task_finished")
+    assert finished["needs_restart"] is bool(needed)
 
 
 def test_message_that_mentions_a_restart_causes_no_notice(site):

@@ -5,7 +5,7 @@ import json
 import pytest
 from PIL import Image
 
-from preflight.engine.screenshots import capture
+from preflight.engine.screenshots import collect
 from preflight.errors import TargetError
 from tests.support.command import preflight
 from tests.support.ssh_fixtures import ssh_target
@@ -64,8 +64,8 @@ async def test_captures_the_kiosk_as_its_user_or_through_sudo(server, tmp_path):
 
 async def test_stops_a_capture_that_sends_too_much(servers, tmp_path, monkeypatch):
     (tmp_path / "capture.sh").write_text("cat /dev/zero")
-    monkeypatch.setattr(capture, "files", lambda _: tmp_path)
-    monkeypatch.setattr(capture, "MAX_BYTES", 1 << 20)
+    monkeypatch.setattr(collect, "files", lambda _: tmp_path)
+    monkeypatch.setattr(collect, "MAX_BYTES", 1 << 20)
     async with ssh_target(servers.get()) as target:
         with pytest.raises(TargetError, match="exceeds the limit of 1 MiB"):
-            await capture.capture(target)
+            await collect.capture(target)
