@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 import msgspec
-from jinja2 import UndefinedError
 
 from preflight.errors import PreflightError, Reason
 from preflight.plan.planner import TargetPlan
@@ -67,6 +66,8 @@ def _try_render(value: object, scope: Scope) -> object:
     try:
         return render(value, scope)
     except PreflightError as exc:
+        from jinja2 import UndefinedError  # slow, and many playbooks have no template
+
         is_undefined = isinstance(exc.__cause__, UndefinedError)  # reported by undefined_vars
         if is_undefined or exc.reason is Reason.UNKNOWN_VALUE:
             return value

@@ -70,7 +70,7 @@ class FailingModule:
 class Context:
     dry_run = False
 
-    def warn(self, text: str) -> None:
+    def note(self, text: str) -> None:
         """Discard the output."""
 
 
