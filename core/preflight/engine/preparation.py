@@ -35,6 +35,7 @@ from preflight.run.task_inputs import VerifyFolder
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
+from preflight.validation.conflicts import find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
@@ -90,6 +91,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
         warnings += hidden_vars(self.playbook, self.project, self.plans, _overrides(self.request))
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
+        warnings += find_conflicts(self.plans, self.discovery.names).warnings
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )

@@ -65,6 +65,7 @@ from preflight.interfaces.sources import file_digest, hash_in_thread
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
     Account,
@@ -462,6 +463,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE),
     sources=("src",),
     category="files",
+    claims=claims_on("path", "dest"),
     creates_files=True,
     elevation=in_protected_folder("dest"),
     ansible={"unarchive unzip": "{src: player.zip, dest: /opt/player}"},

@@ -1,11 +1,48 @@
-"""The ``authorized_key`` module: manage the SSH keys that may log in to an account."""
+r"""Adds or removes the SSH public keys that may log in to an account.
+
+The diff shows their fingerprints.
+
+```yaml
+- name: The technicians' keys
+  become: true
+  authorized_key:
+    user: kiosk
+    key:
+      - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFVXmFWSfaLCn8tmPoKWtGxTrhbAwpUsq5lEnGBsL5MZ anna
+```
+
+## Keys that would not work
+
+A line that sshd rejects is never written: an unknown or malformed option, a damaged key, a
+certificate, an RSA key of less than 1024 bits, or two keys on one line. `ensure: absent` also
+removes keys with such options.
+
+An expired key, a DSA key and a home folder that others may write to get a warning. `exclusive` is
+refused if only such keys would remain. The task does not read the server's configuration, and
+cannot tell whether `from` includes your address.
+
+## On POSIX
+
+The file is `.ssh/authorized_keys` in the account's home. The folder and the file get the account as
+their owner and the modes `0700` and `0600`. Neither may be a link, and the file is limited to
+64 KiB. The write never follows a link, even one that the account creates during the task. The file
+is replaced by a rename, so a bind-mounted one needs `path`. Links in `path` are followed: do not
+point it at a folder of an untrusted account as root.
+
+## On Windows
+
+It is the same file in the profile, which exists after the first logon. Members of Administrators
+share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key there opens all their accounts,
+and `exclusive` requires naming that file as `path`. Access is limited to SYSTEM, Administrators and
+the profile's owner. Domain accounts need `path`.
+"""
 
 from __future__ import annotations
 
 import posixpath
 import re
 import secrets
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from shlex import quote
 from typing import Annotated, Literal, NamedTuple, cast
 
@@ -19,6 +56,8 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import EXISTENCE, Claim
+from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
     PathState,
@@ -40,6 +79,7 @@ from preflight.modules.support.params import (
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign, expect
 from preflight.modules.support.transfer.posix import PROLOGUE
+from preflight.project.nested import texts_in
 
 _User = Annotated[
     str, Meta(pattern=r"^[^-:\x00-\x1f][^:\x00-\x1f]*$", description="an account name")
@@ -87,14 +127,20 @@ flush .. || :
 
 
 class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """``key`` holds lines of an authorized_keys file; ``src`` names a file with such lines."""
-
     user: _User
+    """The account. Any but the login account needs `become`."""
     key: str | list[str] | None = None
+    """Lines of an `authorized_keys` file. New options or a new comment replace the key's line. A
+    key may have several lines with different options."""
     src: ControllerPath | None = None
+    """Instead of `key`: a file with such lines on the controller, such as `keys/anna.pub`."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the keys, whatever their options and comments."""
     exclusive: bool = False
+    """Removes all other keys, **including the one that preflight logs in with**. An empty list is
+    refused, and so are loop items that would remove each other's keys."""
     path: Path_ | None = None
+    """Another key file, whose permissions are then up to you."""
 
     def __post_init__(self) -> None:
         if (self.key is None) == (self.src is None):
@@ -122,7 +168,6 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
     """Identifies keys by their data, so a new comment or option updates the existing line."""
 
     def bind(self, args: Args) -> AuthorizedKeyParams:
-        """Validate the params and the keys."""
         params = bind(args, AuthorizedKeyParams)
         if params.key is not None:
             _desired_keys(params)
@@ -136,11 +181,9 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         return self.bind({**args, "src": None, "key": await source_text("src", params.src, ctx)})
 
     def title(self, params: AuthorizedKeyParams) -> str:
-        """Return the name of the key file."""
         return params.path or f"the key file of {params.user}"
 
     def resources(self, _params: AuthorizedKeyParams, state: KeyFile) -> Sequence[Resource]:
-        """Return the key file."""
         return state.file.resources
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
@@ -158,7 +201,6 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         return result
 
     async def inspect(self, params: AuthorizedKeyParams, ctx: TaskContext) -> KeyFile:
-        """Find and read the key file on a POSIX target."""
         if params.path is not None:
             refuse_windows_path("path", params.path)
             return KeyFile(params.path, await read_path(params.path, ctx))
@@ -195,7 +237,6 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
     async def change(
         self, params: AuthorizedKeyParams, state: KeyFile, _diff: Diff, ctx: TaskContext, /
     ) -> Applied[KeyFile]:
-        """Write the file atomically."""
         _expect_compatible_items(params, state, ctx)
         content, changes = _edit(params, state)
         if state.home:
@@ -322,10 +363,31 @@ def _display(line: str | None) -> str | None:
     return line.replace(key.data, key.fingerprint).encode("utf-8", "replace").decode()
 
 
+def _claims(args: Args) -> Iterator[Claim]:
+    file = args.get("path") or f"the key file of {args.get('user')}"
+    lines = [line for text in texts_in(args.get("key")) for line in text.splitlines()]
+    keys = [parse_key_line(line) for line in lines if not _is_comment(line)]
+    fingerprints = frozenset(key.fingerprint for key in keys if key)
+    if (ensure := args.get("ensure", "present")) in ("present", "absent"):
+        for name in sorted(fingerprints):
+            yield Claim(("key", f"the key {name}", file), EXISTENCE, ensure == "present")
+    fix = "list all keys in one task with exclusive, without for_each"
+    claim = Claim(("keys", file), "content", args.get("src") or fingerprints, fix)
+    if args.get("exclusive") is True and all(keys):
+        yield claim._replace(destructive=True)
+    elif ensure == "present" and fingerprints:
+        yield claim._replace(partial=True)
+
+
 BUILTIN = Builtin(
     AuthorizedKeyParams,
     ByRuntime(AuthorizedKeyModule(), "authorized_key"),
     Requirements(runtimes=EVERYWHERE),
     validate=AuthorizedKeyModule().bind,
     sources=("src",),
+    category="accounts",
+    elevation=ALWAYS,
+    ansible={"authorized_key": "{user: kiosk, src: keys/anna.pub}"},
+    param_hints={"key_options": "write the options before the key, as in an authorized_keys file"},
+    claims=_claims,
 )

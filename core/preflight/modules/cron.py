@@ -51,6 +51,7 @@ from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
 
@@ -349,6 +350,7 @@ BUILTIN = Builtin(
     Requirements(batchable=True),
     bind_cron,
     category="system",
+    claims=claims_on("cron", "name user file", "schedule job variable value"),
     ansible={
         "cron": "{name: films, schedule: 30 3 * * *, job: fetch-films}",
         "cronvar": "{variable: MAILTO, value: root}",

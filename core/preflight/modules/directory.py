@@ -33,6 +33,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     GUARDED_PARENTS,
@@ -220,6 +221,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE, batchable=True),
     validate=bind_directory,
     category="files",
+    claims=claims_on("path", "path", "mode owner group"),
     elevation=in_protected_folder("path"),
     lint=_lint,
     ansible={

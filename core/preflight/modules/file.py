@@ -37,7 +37,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal
 
 import msgspec
@@ -50,6 +50,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
+from preflight.modules.support.claims import Claim, claims_on, content_claims
 from preflight.modules.support.content import (
     LARGE_BYTES,
     Content,
@@ -379,6 +380,12 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("file", file, {"content": "1"}, {"content": "2"})
 
 
+def _claims(args: Args) -> Iterable[Claim]:
+    if args.get("create_only", False) is not False:
+        return claims_on("path", "dest")(args)
+    return content_claims(args, "src", "remote_src", "content", "content_template")
+
+
 BUILTIN = Builtin(
     FileParams,
     ByRuntime(PosixFile(), "file"),
@@ -387,6 +394,7 @@ BUILTIN = Builtin(
     sources=("src", "content_template"),
     templates=("content_template",),
     category="files",
+    claims=_claims,
     elevation=in_protected_folder("dest"),
     lint=_lint,
     ansible={

@@ -1,9 +1,62 @@
-"""The ``file_line`` module: edit a line, a block or the matches of a pattern in a text file."""
+r"""Edits a line or a block and preserves the rest of the file.
+
+Comparisons ignore whitespace around lines, and a replaced line keeps its indentation.
+
+```yaml
+- name: Rotate the screen
+  file_line: {path: /boot/config.txt, line: display_rotate=1, like: display_rotate=*}
+- name: Hide the boot messages
+  file_line: {path: /boot/cmdline.txt, regex: 'console=tty1\b', replace: console=tty3}
+- name: Media servers
+  file_line:
+    path: /etc/hosts
+    marker: "# {mark} media servers"
+    block: |
+      192.0.2.10 films
+      192.0.2.11 sounds
+```
+
+## Which line is replaced
+
+- If several lines match, the last is replaced, with a warning if another one differs and is no
+  comment. `match` chooses, and ends the warning.
+- If `line` itself does not match the pattern, every match that is no comment is replaced.
+- In a file with the `Match` blocks of sshd, a match above the first block takes precedence, unless
+  `line` is indented or `after` or `match` is set. A line that ends up in a block gets a warning.
+- A heading in `after` or `before` names the section with exactly that name, if there is one.
+  `[Seat:*]` never stands for another seat.
+
+## Regular expressions
+
+Write patterns in single quotes, so that YAML keeps their backslashes. A search may take 2 s, or
+1 s per MiB of a larger file.
+
+`replace` works like `sed -E 's/regex/replace/g'`: `^` and `$` match at each line, and `\1` is a
+group, even before a digit. Unlike in sed:
+
+- `&` is text, and `\g<0>` is the whole match;
+- a match can span lines, because `\s` and `[^…]` match a line break. That gets a warning, unless
+  the pattern has `\n` or `(?s)`;
+- a replacement that would change the file again on the next run is refused.
+
+A backslash in `replace` is written `\\`. `line` is plain text, so a reference to a group of `regex`
+is refused there.
+
+## Files
+
+The file keeps its line endings and its encoding: UTF-8, or UTF-16 with a BOM. Other bytes are left
+as they are. Above 64 KiB, the diff shows only the part that changes.
+
+## On Windows
+
+A diff shows content only if the ACL lets Everyone, Users, Authenticated Users or Interactive read
+the file, or with `show_diff: true`. For a new file, the nearest existing folder decides.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Annotated, Literal, cast
@@ -18,7 +71,9 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import EXISTENCE, Claim
 from preflight.modules.support.content import content_of, display_content, put_content
+from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
     PathState,
@@ -45,6 +100,7 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.redaction import redact_content
 from preflight.modules.support.script_output import expect
+from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.support.validator import check_validator, expect_valid
 
 _Pattern = Annotated[
@@ -61,21 +117,37 @@ _CONTEXT_LINES = 3
 
 
 class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The file to edit, and the fields of its :class:`LineEdit`."""
-
     path: Path_
+    """The file, at most 8 MiB before and after the edit. It is created if it is missing."""
     ensure: Literal["present", "absent"] = "present"
+    """`absent` removes the block, or every line that equals `line` or matches `like` or `regex`."""
     line: Scalar | None = None
+    """The line that the file must contain."""
     like: _Pattern | None = None
+    """A pattern in which `*` matches any text. A matching line is replaced, or else one that is
+    commented out with `#` or `;`."""
     after: _Pattern | None = None
+    """A new line is inserted after the last one like this, instead of at the end. A section heading
+    such as `[all]` limits the edit to that section; in the file, a comment may follow it."""
     before: _Pattern | None = None
+    """Instead of `after`: a new line is inserted before the last one like this."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
+    """Instead of `like`: a Python regular expression, searched in each line."""
     replace: Scalar | None = None
+    """Instead of `line`: the text for every match of `regex` in the file, which must exist."""
     block: str | None = None
+    """Instead of `line`: text to keep between two marker lines. `after` or `before` places a new
+    block, and an empty one is removed."""
     marker: _Pattern | None = None
+    """The marker line, `# {mark} PREFLIGHT BLOCK` by default; `{mark}` becomes `BEGIN` and `END`.
+    Each block in a file needs its own. Unpaired or repeated markers fail the task."""
     match: Literal["first", "last", "all"] | None = None
+    """Which matches of `like` or `regex` are replaced; the last by default. `first` also applies
+    to `after` and `before`."""
     validate: list[str] | None = None
+    """A command that must [accept the new content](file.md#validating-new-content) first."""
     show_diff: bool | None = None
+    """Overrides whether the [diff is hidden](../modules.md#hidden-diffs)."""
 
     def __post_init__(self) -> None:
         specified = {name for name in self.__struct_fields__ if getattr(self, name) is not None}
@@ -94,7 +166,6 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
     @property
     def edit(self) -> LineEdit:
-        """The edit that the params describe."""
         return LineEdit(
             line="" if self.line is None else as_text(self.line),
             like=self.like or "",
@@ -134,7 +205,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
     """Reads the file, edits it on the controller, and writes it back atomically."""
 
     def bind(self, args: Args) -> FileLineParams:
-        """Validate the params."""
         params = bind(args, FileLineParams)
         line = params.line
         if isinstance(line, str) and (not line.strip() or set(line) & {"\r", "\n", "\0"}):
@@ -146,7 +216,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         return params
 
     def title(self, params: FileLineParams) -> str:
-        """Return the path."""
         return params.path
 
     def resources(self, _params: FileLineParams, state: TextFile) -> Sequence[Resource]:
@@ -154,7 +223,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         return state.file.resources
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Check, and report the warnings of the edit."""
         result = await super().check(args, ctx)
         state = cast("TextFile", result.state)
         for warning in state.edited.warnings:
@@ -162,7 +230,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         return result
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
-        """Read the file from a POSIX target."""
         refuse_windows_path("path", params.path)
         file = await read_path(params.path, ctx)
         if file.kind == "file" and file.content is None and not file.unreadable:
@@ -172,7 +239,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         return TextFile(params.path, await with_content(file, ctx), params)
 
     def diff(self, params: FileLineParams, state: TextFile) -> Diff:
-        """Compare the content with its edited version."""
         path, file, missing = state.path, state.file, state.file.kind == "missing"
         if missing and params.ensure == "absent":
             expect_visible(path, file)
@@ -249,9 +315,49 @@ def _without_context(change: Change) -> Change:
     return Change(path=change.path, before=removed, after=added)
 
 
+def _claims(args: Args) -> Iterator[Claim]:
+    path, line, ensure = args.get("path"), args.get("line"), args.get("ensure", "present")
+    if ensure == "absent" and line is not None:
+        yield Claim(("line", f"a line of {path}", line), EXISTENCE, False)
+    if ensure != "present":
+        return
+    fix = "put the line into the file's source, or set create_only there"
+    yield Claim(("path", path), "content", "edited", fix)
+    if line is not None:
+        yield Claim(("line", f"a line of {path}", line), EXISTENCE, True)
+        selector = [args.get(name) for name in ("like", "regex", "after", "match")]
+        if any(selector[:2]):
+            fix = "give each line its own like or regex"
+            yield Claim(("lines", path, *selector), "same line", line, fix)
+    elif block := args.get("block"):
+        subject = ("block", path, args.get("marker") or DEFAULT_MARKER)
+        yield Claim(subject, "same block", block, "give each block its own marker")
+
+
+def _trial(machine: Machine) -> Trial:
+    """A file in the temporary folder."""
+    args = {"path": machine.path("lines.txt"), "like": "value=*"}
+    create, change = ([("file_line", {**args, "line": f"value={number}"})] for number in (1, 2))
+    return Trial(create, change)
+
+
 BUILTIN = Builtin(
     FileLineParams,
     ByRuntime(FileLineModule(), "file_line"),
     Requirements(runtimes=EVERYWHERE, batchable=True),
     validate=FileLineModule().bind,
+    category="files",
+    elevation=in_protected_folder("path"),
+    ansible={
+        "lineinfile": "{path: /etc/app.conf, regex: '^port=', line: port=80}",
+        "blockinfile": "{path: /etc/hosts, block: 192.0.2.10 films}",
+        "replace": "{path: /etc/app.conf, regex: old, replace: new}",
+        "win_hosts": r"{path: 'C:\Windows\System32\drivers\etc\hosts', line: 192.0.2.10 films}",
+    },
+    param_hints={
+        "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'",
+        "firstmatch": "write 'match: first'",
+    },
+    trial=_trial,
+    claims=_claims,
 )

@@ -22,6 +22,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
@@ -123,6 +124,7 @@ BUILTIN = Builtin(
     ByRuntime(GroupModule(), "group"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="accounts",
+    claims=claims_on("group", "name", "gid"),
     elevation=ALWAYS,
     ansible={"group": "{name: media}"},
     trial=_trial,

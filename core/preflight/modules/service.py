@@ -43,6 +43,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
 from preflight.modules.support.script_output import (
@@ -491,6 +492,7 @@ BUILTIN = Builtin(
     ByRuntime(ServiceModule(), "service"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
+    claims=claims_on("service", "name user", "startup_type execute arguments run_as"),
     elevation=ALWAYS,
     lint=_lint,
     ansible={

@@ -32,6 +32,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     PathState,
@@ -226,6 +227,7 @@ BUILTIN = Builtin(
     ByRuntime(PosixSymlink(), "symlink"),
     Requirements(runtimes=EVERYWHERE, batchable=True),
     category="files",
+    claims=claims_on("link", "path", "to owner group"),
     elevation=ALWAYS,
     lint=lambda task: lint_wildcard(task.params, "path"),
     ansible={"file": "{path: /opt/player/current, to: releases/2.4}"},

@@ -25,7 +25,7 @@ from __future__ import annotations
 import asyncio
 import posixpath
 import socket
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -38,6 +38,7 @@ from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import Claim
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
     Account,
@@ -290,6 +291,13 @@ def _trial(machine: Machine) -> Trial:
     )
 
 
+def _claims(args: Args) -> Iterable[Claim]:
+    if args.get("delete") is True and not args.get("exclude"):
+        source = posixpath.normpath(str(args.get("src") or args.get("remote_src")))
+        fix = "with delete, give each source its own dest"
+        yield Claim(("path", args.get("dest")), "whole content", source, fix, destructive=True)
+
+
 BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
@@ -298,6 +306,7 @@ BUILTIN = Builtin(
     sources=("src",),
     list_folder=list_source,
     category="files",
+    claims=_claims,
     creates_files=True,
     elevation=in_protected_folder("dest"),
     ansible={"copy robocopy synchronize": "{src: films, dest: /srv/films}"},

@@ -21,6 +21,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
 
@@ -98,5 +99,6 @@ BUILTIN = Builtin(
     ByRuntime(TimezoneModule(), "timezone"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
+    claims=claims_on("the time zone", "", "name"),
     ansible={"timezone": "{name: Europe/Berlin}"},
 )

@@ -30,7 +30,7 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -43,6 +43,7 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import Claim, claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import (
     Path_,
@@ -469,12 +470,18 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("user", {"name": machine.name}, create, change, privileged=True)
 
 
+def _claims(args: Args) -> Iterable[Claim]:
+    groups = "groups" if args.get("only_groups") is True else ""
+    return claims_on("user", "name", f"home shell uid {groups}")(args)
+
+
 BUILTIN = Builtin(
     UserParams,
     ByRuntime(UserModule(), "user"),
     Requirements(runtimes=EVERYWHERE, root=True),
     bind_user,
     category="accounts",
+    claims=_claims,
     elevation=ALWAYS,
     lint=_lint,
     ansible={"user": "{name: guide, groups: [video], only_groups: true}"},

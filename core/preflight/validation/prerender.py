@@ -39,7 +39,7 @@ class Prerenderer:
             target=unavailable,
             secret=unavailable,
         )
-        self._scopes = Scopes(scope)
+        self.scopes = Scopes(scope)
 
     def render(self, task: TaskSpec) -> TaskSpec:
         """Return the task with the params rendered that depend only on variables.
@@ -47,7 +47,7 @@ class Prerenderer:
         A loop uses its first item. Raises :class:`PreflightError` if ``for_each`` is not a list, or
         if a template would fail on every target.
         """
-        scope = self._scopes.of(task)
+        scope = self.scopes.of(task)
         if task.for_each is not None:
             try:
                 items = loop_values(task, scope)

@@ -70,8 +70,8 @@ def test_examples_are_valid(tmp_path: Path, name: str) -> None:
 
 @pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].ansible])
 def test_ansible_hints_are_valid_tasks(tmp_path: Path, name: str) -> None:
-    tasks = "".join(f"- {name}: {params}\n" for params in BUILTINS[name].ansible.values())
-    assert problems_of(tmp_path, tasks) == []
+    for params in BUILTINS[name].ansible.values():
+        assert problems_of(tmp_path, f"- {name}: {params}\n") == []
 
 
 @pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].trial])

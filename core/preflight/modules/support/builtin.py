@@ -13,6 +13,7 @@ from typing import Literal, NamedTuple
 import msgspec
 
 from preflight.interfaces.module import Args, Module, Requirements
+from preflight.modules.support.claims import Claims
 from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
@@ -42,6 +43,8 @@ class Builtin(NamedTuple):
     """The tasks that need administrator rights on Windows."""
     lint: Callable[[TaskSpec], Iterable[str]] | None = None
     """Yields warnings about a task, whose params are unrendered and may be invalid."""
+    claims: Claims | None = None
+    """What a task requires of the target, to find those that undo each other."""
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}

@@ -21,6 +21,7 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on, claims_on_each
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -136,6 +137,7 @@ BUILTIN = Builtin(
     ON_WINDOWS,
     _MODULE.bind,
     category="software",
+    claims=claims_on_each("packages", claims_on("chocolatey", "name", "version")),
     elevation=ALWAYS,
     ansible={"chocolatey": "{packages: [vlc]}"},
 )

@@ -23,6 +23,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import (
     Elevation,
 )
@@ -202,6 +203,7 @@ BUILTIN = Builtin(
     ON_WINDOWS,
     bind_environment,
     category="system",
+    claims=claims_on("variable", "name scope", "value"),
     elevation=Elevation("unless `scope` is `user`", lambda args: args.get("scope") != "user"),
     ansible={
         "win_environment": "{name: EXHIBIT, value: lobby, scope: machine}",

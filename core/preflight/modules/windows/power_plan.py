@@ -21,6 +21,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
@@ -142,6 +143,7 @@ BUILTIN = Builtin(
     ON_WINDOWS,
     bind_power_plan,
     category="system",
+    claims=claims_on("plan", "name"),
     ansible={"power_plan": "{name: High performance}"},
     trial=_trial,
 )

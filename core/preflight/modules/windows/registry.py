@@ -24,6 +24,7 @@ from __future__ import annotations
 
 import base64
 import re
+from collections.abc import Iterable
 from typing import Annotated, Literal, cast
 
 import msgspec
@@ -35,6 +36,7 @@ from preflight.interfaces.module import Args
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import Claim, claims_on, claims_on_each
 from preflight.modules.support.elevation import (
     Elevation,
 )
@@ -48,6 +50,7 @@ from preflight.modules.windows.support.registry_data import (
     parse_number,
 )
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.project.nested import as_dict
 
 _HIVES = {
     "HKLM": "HKEY_LOCAL_MACHINE",
@@ -285,12 +288,21 @@ _MODULE = ScriptedModule(
     title=lambda desired: desired.path,
     resource=key_resource,
 )
+
+
+def _claims(args: Args) -> Iterable[Claim]:
+    short = [{"name": name, "data": data} for name, data in as_dict(args.get("values")).items()]
+    claims = claims_on_each("values", claims_on("registry", "name path user", "data"))
+    return claims({**args, "values": short} if short else args)
+
+
 BUILTIN = Builtin(
     RegistryParams,
     _MODULE,
     ON_WINDOWS,
     bind_registry,
     category="system",
+    claims=_claims,
     elevation=Elevation("outside `HKCU`, in its `Policies` keys, or with `user`", _needs_elevation),
     ansible={"regedit": r"{path: 'HKLM:\SOFTWARE\Exhibit', values: {Fullscreen: 1}}"},
     trial=_trial,

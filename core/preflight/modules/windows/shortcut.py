@@ -24,6 +24,7 @@ from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import (
     in_protected_folder,
 )
@@ -124,6 +125,7 @@ BUILTIN = Builtin(
     ON_WINDOWS,
     bind_shortcut,
     category="files",
+    claims=claims_on("shortcut", "destination", "target args icon working_dir"),
     elevation=in_protected_folder("destination"),
     ansible={"shortcut": r"{destination: 'C:\Exhibit\Player.lnk', target: 'C:\player.exe'}"},
     trial=_trial,

@@ -20,6 +20,7 @@ from preflight.errors import ModuleError, Reason, TargetError
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -95,6 +96,7 @@ BUILTIN = Builtin(
     _MODULE,
     ON_WINDOWS,
     category="software",
+    claims=claims_on("feature", "name"),
     elevation=ALWAYS,
     ansible={"optional_feature": "{name: TelnetClient}"},
 )

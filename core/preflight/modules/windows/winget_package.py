@@ -25,6 +25,7 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on, claims_on_each
 from preflight.modules.support.elevation import (
     unless_all_scopes_are,
 )
@@ -170,5 +171,6 @@ BUILTIN = Builtin(
     WingetPackageModule(),
     ON_WINDOWS,
     category="software",
+    claims=claims_on_each("packages", claims_on("winget", "id scope", "version"), "id"),
     elevation=unless_all_scopes_are("user"),
 )

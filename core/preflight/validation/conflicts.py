@@ -1,0 +1,132 @@
+"""Find loop items and tasks that undo each other, as far as the shared variables show it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from typing import NamedTuple, cast
+
+import msgspec
+
+from preflight.errors import PreflightError, Problem
+from preflight.modules import BUILTINS, is_builtin
+from preflight.modules.support.claims import EXISTENCE, Claim, Claims
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.scopes import Scopes
+from preflight.project.templating.scope import Scope, has_template
+from preflight.project.templating.template import evaluate_condition, render
+from preflight.run.loop_items import loop_values
+from preflight.validation.prerender import Prerenderer
+
+_MAX_ITEMS = 1000  # compared per loop
+
+
+class Conflicts(NamedTuple):
+    """The conflicts that destroy something, and those that only change it on every run."""
+
+    errors: list[Problem]
+    warnings: list[Problem]
+
+
+class _Earlier(NamedTuple):
+    claim: Claim
+    task: TaskSpec
+    stretch: int  # counts the runs of tasks with the same module
+
+
+def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Conflicts:
+    """Compare the claims of the tasks, and report at most one conflict for each."""
+    conflicts = Conflicts([], [])
+    groups: dict[int, list[TargetPlan]] = {}
+    for plan in plans:
+        groups.setdefault(id(plan.tasks), []).append(plan)
+    reported: set[str] = set()
+    for group in groups.values():
+        for task, is_error, message in _conflicts(group, plugins):
+            if task.key not in reported:
+                reported.add(task.key)
+                (conflicts.errors if is_error else conflicts.warnings).append(task.problem(message))
+    return conflicts
+
+
+def _conflicts(
+    plans: Sequence[TargetPlan], plugins: Collection[str]
+) -> Iterator[tuple[TaskSpec, bool, str]]:
+    """Yield the conflicts of targets with the same tasks, and whether each is an error."""
+    scopes, plan = Prerenderer(plans).scopes, plans[0]
+    known: dict[str, dict[str, _Earlier]] = {}
+    stretch, module = 0, ""
+    for task in (task for task in plan.tasks if task.key not in plan.skipped_by_tag):
+        stretch, module = stretch + (task.module != module), task.module
+        builtin = BUILTINS[module] if is_builtin(module, plugins) else None
+        if builtin is None or builtin.claims is None:
+            if builtin is None or not builtin.read_only:
+                known.clear()  # it may have needed the state in between
+            continue
+        found: list[tuple[bool, str]] = []
+        for claim in _claims(task, builtin.claims, scopes):
+            aspects = known.setdefault(repr((claim.subject, task.become)), {})
+            earlier = aspects.get(claim.aspect)
+            if earlier is not None and _undoes(claim, earlier, stretch):
+                is_error = claim.destructive and earlier.claim.destructive
+                found.append((is_error, _describe(claim, task, earlier.task)))
+            if (claim.aspect, claim.value) == (EXISTENCE, False):
+                aspects.clear()
+            if earlier is not None and claim.partial:
+                if not earlier.claim.partial:
+                    continue
+                claim = claim._replace(value=_members(earlier.claim) | _members(claim))
+            aspects[claim.aspect] = _Earlier(claim, task, stretch)
+        if found:
+            yield task, *max(found, key=lambda conflict: conflict[0])
+
+
+def _undoes(claim: Claim, earlier: _Earlier, stretch: int) -> bool:
+    if claim.aspect == EXISTENCE:  # removing first is a reset, and removing later a clean-up
+        return bool(earlier.claim.value) and not claim.value and earlier.stretch == stretch
+    if claim.partial or earlier.claim.partial:
+        whole, part = sorted((claim, earlier.claim), key=lambda claim: claim.partial)
+        return not whole.partial and bool(_members(whole)) and not _members(part) <= _members(whole)
+    return claim.value != earlier.claim.value and str(claim.value) != str(earlier.claim.value)
+
+
+def _members(claim: Claim) -> frozenset[object]:
+    value = claim.value
+    return cast("frozenset[object]", value) if isinstance(value, frozenset) else frozenset()
+
+
+def _describe(claim: Claim, task: TaskSpec, earlier: TaskSpec) -> str:
+    who = "each item undoes the one before" if earlier is task else f"undoes {earlier.name!r}"
+    subject = claim.subject[:2][-1]
+    if claim.aspect == EXISTENCE:
+        return f"{who}, as {subject} is created and then removed: {claim.fix}"
+    return f"{who}, as both set the {claim.aspect} of {subject}: {claim.fix}"
+
+
+def _claims(task: TaskSpec, claims: Claims, scopes: Scopes) -> Iterator[Claim]:
+    """Yield the claims of each item that is certain to run, if they need nothing from a target."""
+    with suppress(PreflightError):
+        if task.on_change or not scopes.actions_enabled(task):
+            return
+        for scope in _item_scopes(task, scopes.of(task)):
+            if evaluate_condition(task.when, scope):
+                args = {name: _try_render(value, scope) for name, value in task.params.items()}
+                for claim in claims(args):
+                    if not has_template(repr((claim.subject, claim.aspect, claim.value))):
+                        yield claim
+
+
+def _item_scopes(task: TaskSpec, scope: Scope) -> Iterator[Scope]:
+    if task.for_each is None:
+        yield scope
+        return
+    for index, item in enumerate(loop_values(task, scope)[:_MAX_ITEMS]):
+        yield msgspec.structs.replace(scope, item={task.loop_var: item, "index": index})
+
+
+def _try_render(value: object, scope: Scope) -> object:
+    try:
+        return render(value, scope)
+    except PreflightError:
+        return "{{ unknown }}"
