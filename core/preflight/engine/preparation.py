@@ -60,7 +60,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
     plans: list[TargetPlan]
     vault: Vault
     unpacked: Path | None = None
-    reboot_journal: Path | None = None  # set for a bundle; see modules.manual_reboot
+    reboot_journal: Path | None = None  # set for a bundle; see Builtin.in_bundle
     verify_folder: VerifyFolder | None = None  # set for a bundle
     single_target: bool = True
 

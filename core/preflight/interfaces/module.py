@@ -52,6 +52,9 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     It passes ``state`` back as :attr:`TaskContext.checked_state` if that is ``reusable`` or was
     read under the lock. Events carry ``redacted`` instead of ``changes`` if it is set.
     ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
+
+    ``implied`` lists what the changes bring with them and what earlier tasks can alter, such as the
+    dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
     """
 
     needs_change: bool
@@ -61,6 +64,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     state: object = None
     reusable: bool = False
     redacted: list[Change] | None = None
+    implied: list[Change] = []
     needs_restart: bool | None = None
 
 
@@ -147,7 +151,7 @@ class TaskContext:
 
     def visible_changes(self, check: CheckResult) -> list[Change]:
         """Return the changes of a check in the form that events may carry."""
-        return check.redacted or self.hide_replaced_secrets(check.changes)
+        return [*(check.redacted or self.hide_replaced_secrets(check.changes)), *check.implied]
 
     def source_path(self, name: str) -> Path:
         """Resolve a param that names a file on the controller."""

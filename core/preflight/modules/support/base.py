@@ -40,6 +40,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     changes: list[Change] = []
+    implied: list[Change] = []  # see CheckResult
     steps: Mapping[str, object] = {}
     message: str = ""
     reusable: bool = False
@@ -121,6 +122,7 @@ class StateModule(ABC, Generic[P, S]):
             message=diff.message or f"{self.title(params)} {verdict}",
             changes=diff.changes,
             redacted=self.redact(params, state, diff.changes, ctx),
+            implied=diff.implied,
             resources=resources,
             state=state,
             reusable=diff.reusable,
