@@ -66,12 +66,15 @@ async def test_unpacks_what_the_real_tools_unpack(bench, tmp_path, seed):
     run(*packer.split(), archive, *quoting, *operands, cwd=cwd)
     strip = random.choice([0, 1, 1, 2]) if len(operands) == 1 else 0
     exclude = random.choice([[], [], ["*.log"], ["._*", "bin"]])
+    is_zip = "zip" in packer
+    if is_zip and any(top.rglob("*\u0308*")):  # bsdtar, unlike unzip, would compose the accent
+        strip, exclude = 0, []
 
     expected = write_tree(tmp_path, {"expected": None}) / "expected"
-    if "zip" in packer.replace("bzip2", "") and not strip and not exclude:
+    if is_zip and not strip and not exclude:
         run("unzip", "-q", archive, cwd=expected)
     else:  # unzip cannot strip
-        judge = "bsdtar" if "zip" in packer else "tar"
+        judge = "bsdtar" if is_zip else "tar"
         options = [f"--strip-components={strip}"] * bool(strip)
         run(judge, "-xf", archive, *options, *(f"--exclude={x}" for x in exclude), cwd=expected)
 
