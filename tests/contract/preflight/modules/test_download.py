@@ -10,6 +10,7 @@ from preflight.modules.download import DownloadParams
 from preflight.modules.support.transfer.http import Request, Response, fetch
 from preflight.modules.support.transfer.scratch import shared_scratch
 from tests.support.content import CHECKSUM, FILM, serve, web
+from tests.support.web_scenarios import disagreements
 
 __all__ = ["web"]
 
@@ -145,3 +146,14 @@ async def test_redirect_to_http_needs_a_checksum():
 async def test_rejects_invalid_params(bench, web, film, args, message):
     with pytest.raises(ModuleError, match=message):
         await bench.check("download", **{"url": web.url, "dest": str(film), **args})
+
+
+@pytest.mark.slow
+async def test_agrees_with_curl(bench, film):
+    def locate(name):
+        return str(film.with_name(name)), film.with_name(name)
+
+    seeds = range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 12)))
+    assert not (found := await disagreements(bench, seeds, ["target", "controller"], locate)), (
+        "\n\n".join(found)
+    )

@@ -90,12 +90,12 @@ async def fetch(request: Request, send: Send, *, has_checksum: bool) -> Response
     Headers and credentials are sent only to the origin that they were given for.
     """
     url, cookies = parse_url(request.url), _Cookies()
-    own_headers = {url.origin: request.headers}
+    first_origin, own_headers = url.origin, request.headers
     for _ in range(_MAX_REDIRECTS + 1):
-        if url.authorization:
-            login = {"Authorization": url.authorization}
-            own_headers[url.origin] = _merge(login, own_headers.get(url.origin, {}))
-        headers = _merge(_DEFAULT_HEADERS, own_headers.get(url.origin, {}))
+        given = {**_DEFAULT_HEADERS}
+        given |= {"Authorization": url.authorization} if url.authorization else {}
+        given |= own_headers if url.origin == first_origin else {}
+        headers = {name.title(): value for name, value in given.items()}
         request = request._replace(url=str(url), headers=cookies.add_to(headers, str(url)))
         response = await send(request)
         if request.offset and _rejects_range(response):
@@ -111,10 +111,6 @@ async def fetch(request: Request, send: Send, *, has_checksum: bool) -> Response
         if request.url.startswith("https:") and url.origin.startswith("http:") and not has_checksum:
             return Response(error="it redirects from HTTPS to HTTP: set checksum to accept that")
     return Response(error=f"it redirects more than {_MAX_REDIRECTS} times")
-
-
-def _merge(defaults: Mapping[str, str], headers: Mapping[str, str]) -> dict[str, str]:
-    return {name.title(): value for name, value in (*defaults.items(), *headers.items())}
 
 
 def _rejects_range(response: Response) -> bool:

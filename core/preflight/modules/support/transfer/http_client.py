@@ -3,12 +3,22 @@
 from __future__ import annotations
 
 import gzip
+import re
 import urllib.request
 import zlib
 from collections.abc import Callable
 from functools import partial
 from http import HTTPStatus
-from http.client import BadStatusLine, HTTPException, HTTPResponse, IncompleteRead
+from http.client import (
+    BadStatusLine,
+    HTTPConnection,
+    HTTPException,
+    HTTPResponse,
+    HTTPSConnection,
+    IncompleteRead,
+    parse_headers,
+)
+from socket import socket
 
 import msgspec
 
@@ -17,6 +27,34 @@ from preflight.modules.support.transfer.scratch import run_abandonable
 
 _BLOCK_BYTES = 256 * 1024
 _ERRORS = (OSError, HTTPException, EOFError, zlib.error)
+
+
+class _FinalResponse(HTTPResponse):
+    """Skips all interim responses, such as 103 Early Hints. The base class skips only 100."""
+
+    def __init__(self, sock: socket, *, method: str | None = None) -> None:
+        super().__init__(sock, method=method)
+        while re.match(rb"HTTP/1\.\d 1", self.fp.peek()):
+            self.fp.readline(_BLOCK_BYTES)
+            parse_headers(self.fp)
+
+
+class _Connection(HTTPConnection):
+    response_class = _FinalResponse
+
+
+class _TlsConnection(HTTPSConnection):
+    response_class = _FinalResponse
+
+
+class _Handler(urllib.request.AbstractHTTPHandler):
+    def http_open(self, request: urllib.request.Request) -> HTTPResponse:
+        return self.do_open(_Connection, request)
+
+    def https_open(self, request: urllib.request.Request) -> HTTPResponse:
+        return self.do_open(_TlsConnection, request)
+
+    http_request = https_request = urllib.request.AbstractHTTPHandler.do_request_
 
 
 async def send_from_controller(request: Request) -> Response:
@@ -31,8 +69,7 @@ def _send(request: Request, checkpoint: Callable[[], None]) -> Response:
     opener = urllib.request.OpenerDirector()  # without a handler for redirects
     opener.add_handler(urllib.request.ProxyHandler())
     opener.add_handler(urllib.request.UnknownHandler())
-    opener.add_handler(urllib.request.HTTPHandler())
-    opener.add_handler(urllib.request.HTTPSHandler())
+    opener.add_handler(_Handler())
     # http.client represents the bytes of a header as Latin-1.
     headers = {
         name: value.encode(errors="surrogateescape").decode("latin-1")

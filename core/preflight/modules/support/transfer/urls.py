@@ -43,6 +43,8 @@ def parse_url(text: str, base: Url | None = None) -> Url:
             path, query = base.path, query or base.query
         elif not path.startswith("/"):
             path = f"{base.path.rpartition('/')[0]}/{path}"
+    if base is not None and origin == base.origin:
+        authorization = authorization or base.authorization
     return Url(origin, _escape(_without_dots(path)), _escape(query), authorization)
 
 
