@@ -16,7 +16,9 @@ from preflight.events.history import PastRun
 from preflight.events.last_seen import Sighting
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
 from preflight.project.inventory.hosts import Host
+from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
+from preflight.project.inventory.variable_files import Layer
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home.app import HomeApp
 from preflight_tui.console.home.model import Overview
@@ -102,7 +104,12 @@ def _museum() -> Overview:
         project="city-museum",
         environment="production",
         vars={"start_page": "index.html", "volume": 40},
-        groups={group: {"start_page": f"{group}.html"} for group in _GROUPS},
+        groups=list(_GROUPS),
+        variables=InventoryVariables(
+            groups={
+                name: [Layer(f"group {name}", {"start_page": f"{name}.html"})] for name in _GROUPS
+            }
+        ),
         hosts=[status.host for status in targets],
         has_inventory=True,
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -99,3 +100,80 @@ def test_german_spreadsheet_with_a_totals_row(tmp_path):
         assert result.code == 0
         assert "m.csv:4: 'Summe' looks like a totals row" in result.out + result.err
     assert [path.name for path in tmp_path.glob("*.out")] == ["b.out"]
+
+
+@pytest.fixture
+def grown(tmp_path: Path) -> Path:
+    """A project with an Ansible inventory, whose variable files refer to a secret."""
+    files = {
+        "preflight.yml": "inventory: {hosts_file: hosts.ini, vars_dir: .}\n",
+        "hosts.ini": "[lobby]\npc[1:2] ansible_connection=local platform=linux/amd64\n",
+        "group_vars/lobby.yml": "page: map\ndoor: secret:door\n",
+        "host_vars/pc2.yml": "page: film\n",
+        "site.yml": "tasks:\n  - file: {dest: '{{ target.name }}.txt', content: '{{ page }}'}\n"
+        "  - shell: {cmd: echo, args: ['{{ door }}'], creates: '{{ target.name }}.txt'}\n"
+        "  - file: {dest: '{{ target.name }}.pin', content: '{{ door }}', mode: '0600'}\n",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    assert preflight(tmp_path, "secret", "identity", "generate", "--out", "key.txt").code == 0
+    encrypt = "secret", "encrypt", "door", "--from-stdin", "--identity", "key.txt"
+    assert preflight(tmp_path, *encrypt, stdin="open-sesame").code == 0
+    return tmp_path
+
+
+@pytest.mark.slow
+def test_variable_files_reach_worker_processes_with_their_secrets(grown: Path) -> None:
+    result = preflight(grown, "apply", "site.yml", "--processes", "2", "-v")
+    assert result.code == 0, result.out + result.err
+    names = "pc1.txt", "pc2.txt", "pc2.pin"
+    assert [(grown / name).read_text() for name in names] == ["map", "film", "open-sesame"]
+    assert "open-sesame" not in result.out + result.err
+
+
+@pytest.mark.slow
+def test_a_review_binds_variable_files(grown: Path) -> None:
+    assert preflight(grown, "check", "site.yml", "--save", "review.json").code == 0
+    (grown / "host_vars/pc2.yml").write_text("page: other\n")
+    assert preflight(grown, "apply", "--reviewed", "review.json").code == 3
+    assert [path.name for path in grown.glob("pc*.txt")] == ["pc1.txt"]
+
+
+@pytest.mark.slow
+def test_a_bundle_carries_the_values_of_its_own_host(grown: Path) -> None:
+    staged = preflight(grown, "stage", "site.yml", "-t", "pc2", "--bundle-output-dir", "dist")
+    assert staged.code == 0, staged.err
+    (bundle,) = grown.glob("dist/*.zip")
+    with zipfile.ZipFile(bundle) as archive:
+        assert json.loads(archive.read("plan.json"))["vars"] == {
+            "page": "film",
+            "door": "secret:door",
+        }
+    (grown / "host_vars/pc2.yml").unlink()
+    applied = preflight(
+        grown, "apply", "--bundle", str(bundle), "-t", "pc2", "--secret-identity", "key.txt"
+    )
+    assert applied.code == 0, applied.out + applied.err
+    assert [(grown / f"pc2.{kind}").read_text() for kind in ("txt", "pin")] == [
+        "film",
+        "open-sesame",
+    ]
+
+
+@pytest.mark.slow
+def test_validate_checks_the_secrets_of_variable_files(grown: Path) -> None:
+    (grown / "host_vars/pc2.yml").write_text("db_password: hunter2-long\n")
+    assert (
+        "pc2.yml:1:14: at /db_password: looks like" in preflight(grown, "validate", "site.yml").err
+    )
+    (grown / "host_vars/pc2.yml").write_text("door: secret:missing\n")
+    result = preflight(grown, "validate", "site.yml")
+    assert (result.code, "missing" in result.err) == (2, True)
+
+
+def test_show_never_prints_a_login_password(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts_file: hosts}")
+    (tmp_path / "hosts").write_text("127.0.0.1 ansible_password=hunter2 page=map")
+    result = preflight(tmp_path, "inventory", "show", "127.0.0.1")
+    assert ("map" in result.out, "hunter2" in result.out + result.err) == (True, False)

@@ -43,6 +43,7 @@ def all_warnings(prepared: Prepared) -> list[Problem]:
     config = prepared.project.folder / CONFIG_NAME
     files = dict.fromkeys([prepared.playbook.path, *(task.file for task in tasks), config])
     sources = [read_source(path) for path in files if path.is_file()]
+    sources += prepared.project.sources
     misread = (problem for source in sources for problem in misread_values(source))
     hosts = [plan.host for plan in prepared.plans]
     host_warnings = [*duplicate_addresses(hosts), *misnamed_address_vars(hosts)]

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from time import time_ns
 
 from preflight.errors import ConfigError
-from preflight.project.inventory.loader import HOST_PREFIX
+from preflight.project.inventory.hosts import HOST_PREFIX
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, implies_windows
 from preflight.request import Request, load_request
 from preflight_tui.console.actions.targets import join_names, marked

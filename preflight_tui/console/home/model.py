@@ -51,7 +51,8 @@ class Overview(msgspec.Struct, kw_only=True):
         folder = self.project.folder
         folders = dict.fromkeys([folder, *(path.parent for path in self.playbooks)])
         broken = [Path(problem.file) for problem in self.problems[:1]]
-        return _modification_times([folder / CONFIG_NAME, *broken, *folders, *self.playbooks])
+        inventory = [folder / CONFIG_NAME, *self.project.paths]
+        return _modification_times([*inventory, *broken, *folders, *self.playbooks])
 
     def status_version(self) -> list[int]:
         """Return a value that changes when a run starts, advances or ends, or after a contact."""

@@ -1,1 +1,1 @@
-"""Hosts and groups, loaded from ``preflight.yml`` and CSV files."""
+"""Hosts, groups and their variables, from ``preflight.yml`` and the files that it names."""

@@ -19,10 +19,10 @@ from preflight.project.parsing.source import read_text, scalar
 from preflight.project.parsing.text_file import paste_error_hint
 from preflight.project.schema import Violation, convert, violations
 
-_MAX_ROWS = 100_000
+MAX_HOSTS = 100_000
 _MAX_PROBLEMS = 100  # explaining a row is slow, and in the wrong file every row is invalid
 _FIELDS = {name for name in HostEntry.__struct_fields__ if name not in ("vars", "mac")}
-_MAC_COLUMN = re.compile(r"mac([ _-]?address)?", re.IGNORECASE)
+MAC_NAME = re.compile(r"mac([ _-]?address)?", re.IGNORECASE)
 _BOOLEAN_FIELDS = ("https", "ssh_config")
 _LIST_FIELDS = ("groups", "host_key_algorithms")
 _LOWERCASE_FIELDS = ("transport", "host_key_policy", "auth")  # spreadsheets capitalise cells
@@ -76,10 +76,6 @@ class HostTable:
         if problems:
             raise ConfigError(problems)
 
-    def location(self, index: int) -> str:
-        """Return ``file:line`` of an entry."""
-        return f"{self._file}:{self._rows[index].line}"
-
     def problem(self, index: int, violation: Violation) -> Problem:
         """Locate a violation whose path is relative to the entry at ``index``."""
         column = f"{violation.path[0]}: " if violation.path else ""
@@ -101,8 +97,8 @@ class HostTable:
         """Yield the data rows, skipping titles, repeated headers and names that start with #."""
         header: list[str] = []
         for count, (line, cells) in enumerate(self._read_cells(text)):
-            if count > _MAX_ROWS:
-                raise self._error(f"exceeds the limit of {_MAX_ROWS:,} rows: split it", line)
+            if count > MAX_HOSTS:
+                raise self._error(f"exceeds the limit of {MAX_HOSTS:,} rows: split it", line)
             if error := next(filter(_FORMULA_ERROR.fullmatch, cells), ""):
                 raise self._error(f"{error} is a formula error: correct the cell", line)
             if cells[0].startswith("```"):
@@ -160,6 +156,16 @@ class HostTable:
         return ConfigError([Problem(message, file=self._file, line=line)])
 
 
+def is_spreadsheet(path: Path) -> bool:
+    """Return whether a ``hosts_file`` is a table, by its extension or else by its header."""
+    suffix = path.suffix.lower()
+    if suffix in (".ini", ".yml", ".yaml", ".json"):
+        return False
+    if suffix in (".csv", ".tsv", *_WORKBOOKS):
+        return True
+    return any(map(_NAME_CELL.search, read_text(path).splitlines()))
+
+
 def _delimiter(text: str) -> str:
     """Return the delimiter from Excel's ``sep=`` line, or the most frequent one in the header."""
     if declared := re.match(r"sep=(.)\r?\n", text):
@@ -209,5 +215,5 @@ def _host_fields(cells: dict[str, str]) -> dict[str, object]:
         fields["platform"] = {"os": system, "arch": arch}
     variables = {name: scalar(cell) for name, cell in cells.items() if name not in fields}
     # This column is both a host field and a variable.
-    fields["mac"] = next((cells[name] for name in cells if _MAC_COLUMN.fullmatch(name)), "")
+    fields["mac"] = next((cells[name] for name in cells if MAC_NAME.fullmatch(name)), "")
     return {**fields, "vars": variables}

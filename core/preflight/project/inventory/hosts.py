@@ -17,6 +17,8 @@ KeyPolicy = Literal["accept-new", "strict", "insecure"]
 WinrmAuth = Literal["ntlm", "kerberos", "credssp", "certificate", "basic"]
 PROCESSORS = {"x86_64": "amd64", "aarch64": "arm64"}
 """Kernel architecture names, mapped to the names used in facts and platforms."""
+HOST_PREFIX = "host:"
+"""Marks a name in a selector as that of a host rather than a group."""
 
 _Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 

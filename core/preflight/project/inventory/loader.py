@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -11,32 +10,26 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.project.inventory.csv_hosts import HostTable
-from preflight.project.inventory.hosts import LOCALHOST, Host, HostEntry, make_hosts
+from preflight.project.inventory.assembly import RawInventory, read_inventory
+from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host
+from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.parsing.source import Source, pause_collector, read_source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import misnamed
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import ProjectSettings, SecretsConfig
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.variables import merge_into, parse_override
-from preflight.system.paths import resolve_path
-
-HOST_PREFIX = "host:"
-"""Marks a name in a selector as that of a host rather than a group."""
 
 _CONTROLLER = HOST_PREFIX + LOCALHOST.name
 _LOCAL_NAMES = ("local", "localhost")
-_NOT_BARE_ADDRESS = re.compile(r"@|//|^[^:]*:[0-9]+$|\]:")  # does not match a bare IPv6 address
-_BAD_NAME = re.compile(r"[/\x00-\x1f\x7f,]|^\s|\s$|^$")
 
 
 class Project(msgspec.Struct, frozen=True, kw_only=True):
     """A project's root directory and its loaded ``preflight.yml``.
 
-    ``groups`` maps group names to their variables. ``facts`` maps each custom fact to a command, or
-    to one command per OS family. ``warnings`` concern the CSV inventory.
+    ``facts`` maps each custom fact to a command, or to one command per OS family. ``paths`` are the
+    other files and folders that the inventory was read from, and ``sources`` the YAML among them.
     """
 
     folder: Path
@@ -44,30 +37,21 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     environment: str = ""
     vars: dict[str, object] = {}
     facts: dict[str, str | dict[str, str]] = {}
-    inventory_vars: dict[str, object] = {}
-    groups: dict[str, dict[str, object]] = {}
+    groups: list[str] = []
     hosts: list[Host] = []
+    variables: InventoryVariables = InventoryVariables()
     has_inventory: bool = False
     settings: ProjectSettings = ProjectSettings()
     secrets: SecretsConfig = SecretsConfig()
     warnings: list[Problem] = []
+    paths: list[Path] = []
+    sources: list[Source] = []
 
 
 _FactName = Annotated[
     str,
     Meta(pattern=r"^[a-z_][a-z0-9_]*$", description="a name of lowercase letters, digits and _"),
 ]
-
-
-class _Group(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    vars: dict[str, object] = {}
-
-
-class _Inventory(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    vars: dict[str, object] = {}
-    groups: dict[str, _Group | None] = {}
-    hosts: list[HostEntry] = []
-    hosts_file: str = ""
 
 
 class RawProject(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -79,7 +63,7 @@ class RawProject(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     facts: dict[_FactName, str | dict[Literal["linux", "darwin", "windows"], str]] = {}
     secrets: SecretsConfig | None = None
     settings: ProjectSettings = ProjectSettings()
-    inventory: _Inventory | msgspec.UnsetType | None = msgspec.UNSET  # None: all commented out
+    inventory: RawInventory | msgspec.UnsetType | None = msgspec.UNSET  # None: all commented out
 
 
 def find_project(start: Path) -> Project:
@@ -100,15 +84,7 @@ def find_project(start: Path) -> Project:
 
 def _read_project(folder: Path, source: Source) -> Project:
     config = _read_config(source)
-    inventory = config.inventory or _Inventory()
-    table = HostTable(resolve_path(folder, inventory.hosts_file)) if inventory.hosts_file else None
-    entries = _Entries(source, inventory.hosts, table)
-    problems = _host_problems(entries, inventory.groups)
-    hosts, jump_violations = make_hosts(entries.all)
-    for index, item in jump_violations:
-        problems.append(entries.problem(index, item._replace(path=("jump", *item.path))))
-    if problems:
-        raise ConfigError(sort_problems(problems))
+    inventory = read_inventory(folder, source, config.inventory or RawInventory())
     return Project(
         folder=folder,
         project=config.project,
@@ -117,13 +93,15 @@ def _read_project(folder: Path, source: Source) -> Project:
         facts={
             name: item if isinstance(item, str) else {**item} for name, item in config.facts.items()
         },
-        inventory_vars=inventory.vars,
-        groups={name: group.vars if group else {} for name, group in inventory.groups.items()},
-        hosts=hosts,
+        groups=inventory.groups,
+        hosts=inventory.hosts,
+        variables=inventory.variables,
         has_inventory=config.inventory is not msgspec.UNSET,
         settings=config.settings,
         secrets=config.secrets or SecretsConfig(),
-        warnings=[*(table.warnings if table else ()), *_ambiguous_names(entries, inventory.groups)],
+        warnings=inventory.warnings,
+        paths=inventory.paths,
+        sources=inventory.sources,
     )
 
 
@@ -140,12 +118,17 @@ def _read_config(source: Source) -> RawProject:
 def _misplaced_key_hint(violation: Violation) -> Violation:
     """Explain where a misplaced key belongs."""
     match violation.path:
-        case ("hosts" | "groups" | "hosts_file" as key,):
+        case ("hosts" | "groups" | "hosts_file" | "vars_dir" as key,):
             return violation._replace(message=f"unknown key {key!r}: it belongs under 'inventory'")
         case ("inventory", "groups", _, "hosts"):
             message = "unknown key 'hosts': list the group under each host's 'groups' instead"
             return violation._replace(message=message)
-        case ("inventory", "groups", _, key) if key != "vars":
+        case ("inventory", "groups", _, "groups"):
+            return violation._replace(message="unknown key 'groups': list them under 'children'")
+        case ("inventory", "group_vars" | "host_vars" as key):
+            message = f"unknown key {key!r}: 'vars_dir: .' reads the folders beside {CONFIG_NAME}"
+            return violation._replace(message=message)
+        case ("inventory", "groups", _, key) if key not in ("vars", "children"):
             return violation._replace(message=f"unknown key {key!r}: variables go under 'vars'")
         case _:
             return violation
@@ -222,75 +205,6 @@ def _no_match_message(project: Project, name: str) -> str:
     return f"unknown target or group {name!r}{did_you_mean(name, known)}"
 
 
-class _Entries:
-    """The host entries of ``preflight.yml``, followed by those of the CSV file."""
-
-    def __init__(
-        self, source: Source, inline: Sequence[HostEntry], table: HostTable | None
-    ) -> None:
-        self._source = source
-        self._inline_count = len(inline)
-        self._table = table
-        self.all = [*inline, *(table.entries if table is not None else ())]
-
-    def problem(self, index: int, violation: Violation) -> Problem:
-        """Locate a violation whose path is relative to the entry at ``index``."""
-        if self._table is not None and index >= self._inline_count:
-            return self._table.problem(index - self._inline_count, violation)
-        path = ("inventory", "hosts", index, *violation.path)
-        return self._source.problem(violation.message, path, key=violation.key)
-
-    def location(self, index: int) -> str:
-        """Describe where an entry is defined, for an error message."""
-        if self._table is not None and index >= self._inline_count:
-            return self._table.location(index - self._inline_count)
-        return f"line {self._source.position(('inventory', 'hosts', index))[0]}"
-
-
-def _host_problems(entries: _Entries, groups: Collection[str]) -> list[Problem]:
-    problems: list[Problem] = []
-    seen: dict[str, int] = {}
-
-    def report(index: int, message: str, *path: str | int) -> None:
-        problems.append(entries.problem(index, Violation(path, message)))
-
-    for index, host in enumerate(entries.all):
-        if _BAD_NAME.search(host.name):
-            message = "must be a name without '/', ',', control characters or surrounding spaces"
-            report(index, f"{host.name!r} {message}", "name")
-        for field in ("username", "address"):
-            if str(getattr(host, field)).startswith(REFERENCE):
-                allowed = "'password', 'private_key' and 'private_key_passphrase'"
-                report(index, f"only {allowed} can be secrets", field)
-        if "{{" in host.address:
-            report(index, "templates are not allowed here: write each target's address", "address")
-        elif _NOT_BARE_ADDRESS.search(host.address.removeprefix(REFERENCE)):
-            hint = "set 'username' and 'port' separately"
-            report(index, f"{host.address!r} is not a plain address: {hint}", "address")
-        if host.name in seen:
-            location = entries.location(seen[host.name])
-            message = f"target {host.name!r} is already defined at {location}: rename one"
-            report(index, message, "name")
-        seen.setdefault(host.name, index)
-        for position, group in enumerate(host.groups):
-            if group not in groups:
-                hint = did_you_mean(group, groups) or "; add it under inventory.groups"
-                message = f"the group {group!r} of {host.name!r} is not defined{hint}"
-                report(index, message, "groups", position)
-    return problems
-
-
-def _ambiguous_names(entries: _Entries, groups: Collection[str]) -> Iterator[Problem]:
-    """Warn about each host whose name selects other hosts, as that of a group."""
-    for index, host in enumerate(entries.all):
-        if host.name == "all" or host.name in groups:
-            members = [other for other in entries.all if host.name in ("all", *other.groups)]
-            if members != [host]:
-                hint = f"rename one, or select the host with -t {HOST_PREFIX}{host.name}"
-                message = f"{host.name!r} is also a group, which -t {host.name} selects: {hint}"
-                yield entries.problem(index, Violation(("name",), message))
-
-
 def merge_vars(
     project: Project, host: Host, playbook: Mapping[str, object], overrides: Sequence[str]
 ) -> dict[str, object]:
@@ -313,8 +227,6 @@ def layers_of(project: Project, host: Host) -> list[tuple[str, Mapping[str, obje
     metadata = {"project": project.project, "environment": project.environment}
     return [
         ("project", project.vars),
-        ("inventory", project.inventory_vars),
-        *((f"group {name}", project.groups.get(name, {})) for name in host.groups),
-        (f"target {host.name}", host.vars),
+        *project.variables.of(host),
         ("preflight", {"preflight": metadata}),
     ]

@@ -177,7 +177,7 @@ def read_text(path: Path) -> str:
 
 
 @pause_collector()
-def parse_source(file: str, text: str) -> Source:
+def parse_source(file: str, text: str, builder_type: type[Builder] | None = None) -> Source:
     """Parse YAML text; ``file`` is the name used in error messages."""
     try:
         root = _compose(file, text)
@@ -189,7 +189,7 @@ def parse_source(file: str, text: str) -> Source:
         reason = str(exc).splitlines()[0] or "nested too deeply"
         raise ConfigError([Problem(f"invalid YAML: {reason}", file=file)]) from exc
     # A literal value takes at least two characters.
-    builder = _Builder(file, max_values=_MAX_VALUES + len(text) // 2)
+    builder = (builder_type or Builder)(file, max_values=_MAX_VALUES + len(text) // 2)
     try:
         data = builder.build(root, ()) if root is not None else None
     except RecursionError:
@@ -231,7 +231,7 @@ def _is_merge(key: yaml.Node) -> bool:
     return key.tag == PLAIN and key.value == "<<"
 
 
-class _Builder:
+class Builder:
     """Converts YAML nodes to plain values, collecting problems along the way."""
 
     def __init__(self, file: str, *, max_values: int) -> None:
@@ -241,12 +241,13 @@ class _Builder:
         self._remaining = max_values
 
     def build(self, node: yaml.Node, path: KeyPath) -> object:
+        """Return the value of a node, or ``None`` if it is invalid."""
         if not self._count_values(1, node, path):
             return None
         if id(node) in self._ancestors:
             return self._report("an alias refers to a value that contains it", node, path)
         if isinstance(node, yaml.ScalarNode):
-            return self._scalar(node, path)
+            return self.value_of(node, path)
         if not node.tag.startswith(_TAG):
             return self._report(f"the tag {node.tag} is not supported: remove it", node, path)
         self._ancestors.add(id(node))
@@ -257,7 +258,12 @@ class _Builder:
         finally:
             self._ancestors.discard(id(node))
 
-    def _scalar(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+    def key_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Return the value of a map's key. Anything but a string is reported."""
+        return self.value_of(node, path)
+
+    def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Return the value of a scalar."""
         if node.tag == PLAIN:
             return scalar(node.value)
         if node.tag == f"{_TAG}str":
@@ -324,7 +330,7 @@ class _Builder:
         elif not isinstance(node, yaml.ScalarNode):
             self._report("a key must be a string", node, path)
         else:
-            value = self._scalar(node, path)
+            value = self.key_of(node, path)
             if isinstance(value, str):
                 return value
             self._report(f'a key must be a string: write "{node.value}" in quotes', node, path)

@@ -79,7 +79,10 @@ def test_commented_out_row_is_skipped(tmp_path: Path) -> None:
         ("name,site,site\na,b,c\n", "machines.csv:1: duplicate column 'site'"),
         ("name,address\na,b,c\n", "machines.csv:2: the row has more cells than the header"),
         ('name,note\na,"b\nc"\na,\n', "machines.csv:4: name: target 'a' is already defined at"),
-        ("name\nhere\n", "machines.csv:2: name: target 'here' is already defined at line 3"),
+        (
+            "name\nhere\n",
+            "machines.csv:2: name: target 'here' is already defined at preflight.yml:3",
+        ),
         ("name,groups\na,upstair\n", "groups: the group 'upstair' of 'a' is not defined; did you"),
         ('name,note\na,"b\n', "machines.csv:2: is not valid CSV: unexpected end of data"),
         ("name,site\na,#REF!\n", "machines.csv:2: #REF! is a formula error"),

@@ -1,0 +1,286 @@
+"""Read the hosts, groups and variables of an Ansible inventory in INI or YAML format."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+import re
+import shlex
+import string
+import warnings
+from collections.abc import Iterator, Sequence
+from functools import partial
+from math import prod
+from pathlib import Path
+from typing import NamedTuple, cast
+
+from preflight.errors import ConfigError, Problem
+from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, is_portable
+from preflight.project.inventory.csv_hosts import MAX_HOSTS, is_spreadsheet
+from preflight.project.inventory.variable_files import Layer, Locate
+from preflight.project.nested import KeyPath, as_dict
+from preflight.project.parsing.source import Source, parse_source, read_text
+from preflight.project.parsing.syntax import unfinished_merge
+from preflight.project.parsing.text_file import paste_error_hint
+
+_MAX_PROBLEMS = 100  # in the wrong file every line is invalid
+_GROUP = r"[^\s:\[\],]+"
+_SECTION = re.compile(rf"\[(?P<group>{_GROUP})(?::(?P<kind>\w+))?\]\s*(?:#.*)?")
+_CHILD = re.compile(rf"(?P<group>{_GROUP})\s*(?:#.*)?")
+_RANGE = re.compile(r"\[([0-9]{0,9}|[A-Za-z]):([0-9]{1,9}|[A-Za-z])(?::([0-9]{1,9}))?\]")
+_WITH_PORT = re.compile(r"(?:\[(?P<inner>.+)\]|(?P<plain>(?:[^:\[\]]|\[[^\]]*\])+)):(?P<port>\d+)")
+_HOST_NAME = re.compile(r"\w[\w.@+-]*|[0-9A-Fa-f.]*:[0-9A-Fa-f.]*:[\w:.%]*")
+_YAML_START = re.compile(r"\s*(?:---|\{|[^\s=\[]+:(?:\s|$))")
+_CONTENT_LINE = re.compile(r"^[ \t]*[^\s#;].*", re.MULTILINE)
+_DYNAMIC = "a dynamic inventory is not run: save its hosts with ansible-inventory --list --yaml"
+
+
+class AnsibleHost(NamedTuple):
+    """A host with its own variables, the groups that list it, and where it first appears."""
+
+    vars: Layer
+    groups: dict[str, None]
+    locate: Locate
+
+
+class AnsibleInventory:
+    """The contents of an inventory file. ``groups`` holds each group's variables, and has ``all``.
+
+    ``children`` tells where each nesting is written, and omits ``all``, which contains every group.
+    """
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self.hosts: dict[str, AnsibleHost] = {}
+        self.groups: dict[str, Layer] = {}
+        self.children: dict[str, dict[str, Locate]] = {}
+        self.priorities: dict[str, int] = {}
+        self.sources: list[Source] = []
+        self.problems: list[Problem] = []
+        self.add_group("all")
+        self.add_group("ungrouped")
+
+    def add_group(self, name: str) -> None:
+        """Define a group, unless it exists."""
+        if name not in self.groups:
+            self.groups[name] = Layer(f"group {name} in {self._name}")
+            self.children[name] = {}
+
+    def add_child(self, group: str, child: str, locate: Locate) -> None:
+        """Put one group into another."""
+        if child == "all":
+            self.problems.append(locate("'all' contains every group, so none can contain it"))
+        elif group != "all":
+            self.children[group].setdefault(child, locate)
+
+    def set_group_variable(self, group: str, name: str, value: object, locate: Locate) -> None:
+        """Set a variable of a group, or its priority."""
+        if name != "ansible_group_priority":
+            self.groups[group].set(name, value, locate)
+        elif re.fullmatch(r"-?[0-9]{1,9}", str(value)):
+            self.priorities[group] = int(str(value))
+        else:
+            self.problems.append(locate(f"{name} must be an integer"))
+
+    def add_hosts(self, pattern: str, group: str, variables: Layer, locate: Locate) -> None:
+        """Add the hosts of a pattern such as ``pc[01:20]:2222`` to a group."""
+        match = _WITH_PORT.fullmatch(pattern)
+        try:
+            names = _expand(match["inner"] or match["plain"] if match else pattern)
+        except ValueError as exc:
+            self.problems.append(locate(f"{pattern!r} {exc}"))
+            return
+        for name in names:
+            if name not in self.hosts:
+                self.hosts[name] = AnsibleHost(Layer(f"target {name}"), {}, locate)
+                if match:  # as in Ansible, only where the host first appears
+                    self.hosts[name].vars.set("ansible_port", int(match["port"][:9]), locate)
+            host = self.hosts[name]
+            host.vars.values.update(variables.values)
+            host.vars.locations.update(variables.locations)
+            if group not in ("all", "ungrouped"):
+                host.groups[group] = None
+        if len(self.hosts) > MAX_HOSTS:
+            raise ConfigError([locate(f"exceeds the limit of {MAX_HOSTS:,} hosts: split it")])
+
+
+def read_ansible_inventory(path: Path) -> AnsibleInventory | None:
+    """Read a ``hosts_file``, or return ``None`` for a spreadsheet. Raises :class:`ConfigError`."""
+    if path.is_dir():
+        raise ConfigError([Problem("is a folder: name the inventory file in it", file=str(path))])
+    if is_spreadsheet(path):
+        return None
+    file, text, suffix = str(path), read_text(path), path.suffix.lower()
+    if text.startswith("#!"):
+        raise ConfigError([Problem(_DYNAMIC, file=file)])
+    if text.startswith(VAULT_HEADER):
+        raise ConfigError([Problem("is encrypted with Ansible Vault: decrypt it", file=file)])
+    if suffix == ".toml":
+        message = "TOML is not supported: convert it with ansible-inventory --list --yaml"
+        raise ConfigError([Problem(message, file=file)])
+    inventory = AnsibleInventory(path.name)
+    first = _CONTENT_LINE.search(text)
+    looks_like_yaml = first is not None and _YAML_START.match(first[0]) and suffix != ".ini"
+    if looks_like_yaml or suffix in (".yml", ".yaml", ".json"):
+        _read_yaml(parse_source(file, text, AnsibleBuilder), inventory)
+    else:
+        _read_ini(file, text, inventory)
+    if inventory.problems:
+        raise ConfigError(inventory.problems)
+    return inventory
+
+
+def _expand(pattern: str) -> list[str]:
+    """Return the names that a pattern stands for. Raises ``ValueError``."""
+    ranges = [_range(*match.groups("1")) for match in _RANGE.finditer(pattern)]
+    literals = _RANGE.split(pattern)[::4]
+    if not _HOST_NAME.fullmatch("0".join(literals)):
+        raise ValueError("is not a host name, an address, or a range such as pc[01:20]")
+    if prod(len(values) for values, _ in ranges) > MAX_HOSTS:
+        raise ValueError(f"exceeds the limit of {MAX_HOSTS:,} hosts")
+    parts = [[str(value).zfill(width) for value in values] for values, width in ranges]
+    return [
+        "".join(itertools.chain(*zip(literals, (*choice, ""), strict=True)))
+        for choice in itertools.product(*parts)
+    ]
+
+
+def _range(first: str, last: str, step: str) -> tuple[Sequence[object], int]:
+    """Return the values of a range and the width to pad them to."""
+    if first.isalpha() != last.isalpha() or int(step) == 0:
+        raise ValueError("has an invalid range: write [1:9], [a:f], or [1:9:2] with a step")
+    width = len(first) if first.startswith("0") and len(first) > 1 else 0
+    if width and width != len(last):
+        raise ValueError("has a range whose ends differ in length: write [01:20] or [1:20]")
+    letters = string.ascii_letters
+    values: Sequence[object] = (
+        letters[letters.index(first) : letters.index(last) + 1 : int(step)]
+        if first.isalpha()
+        else range(int(first or 0), int(last) + 1, int(step))
+    )
+    if not values:
+        raise ValueError("has an empty range: put the lower end first")
+    return values, width
+
+
+def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
+    if conflict := unfinished_merge(file, text):
+        raise ConfigError([conflict])
+    group, kind = "ungrouped", "hosts"
+    defined = set(inventory.groups)
+    mentioned: dict[str, Locate] = {}
+    for number, raw in enumerate(text.splitlines(), 1):
+        line, locate = raw.strip(), partial(Problem, file=file, line=number)
+        if not line or line[0] in "#;":
+            continue
+        try:
+            if section := _SECTION.fullmatch(line):
+                group, kind = section["group"], section["kind"] or "hosts"
+                inventory.add_group(group)
+                mentioned.setdefault(group, locate)
+                defined.update([group] if kind != "vars" else [])
+                if kind not in ("hosts", "vars", "children"):
+                    raise ValueError(f"unknown section type {kind!r}: write vars or children")
+            elif line.startswith("[") and line.endswith("]"):
+                raise ValueError("invalid section: write [name], without spaces or commas")
+            elif kind == "hosts":
+                _read_host_line(line, group, inventory, locate)
+            elif kind == "vars":
+                inventory.set_group_variable(group, *_assignment(line, strip=True), locate)
+            elif kind == "children":
+                if not (child := _CHILD.fullmatch(line)):
+                    raise ValueError("expected the name of one group")
+                mentioned.setdefault(child["group"], locate)
+                inventory.add_child(group, child["group"], locate)
+        except ValueError as exc:
+            inventory.problems.append(locate(paste_error_hint(line) or str(exc)))
+        if len(inventory.problems) >= _MAX_PROBLEMS:
+            return
+    inventory.problems += [
+        locate(f"the group {name!r} is not defined: correct the name, or add a section [{name}]")
+        for name, locate in mentioned.items()
+        if name not in defined
+    ]
+
+
+def _read_host_line(line: str, group: str, inventory: AnsibleInventory, locate: Locate) -> None:
+    try:
+        pattern, *words = shlex.split(line, comments=True)
+    except ValueError:
+        raise ValueError("a quote is not closed, or the line ends with a backslash") from None
+    variables = Layer("")
+    for word in words:
+        variables.set(*_assignment(word, strip=False), locate)
+    inventory.add_hosts(pattern, group, variables, locate)
+
+
+def _assignment(text: str, *, strip: bool) -> tuple[str, object]:
+    name, equals, value = text.partition("=")
+    if not (equals and name.strip()):  # the text may be part of a password, so do not repeat it
+        raise ValueError("expected name=value; put a value with spaces in straight quotes")
+    return name.strip(), _ini_value(value.strip() if strip else value)
+
+
+def _ini_value(text: str) -> object:
+    """Parse a Python literal, as Ansible does, or keep the text."""
+    try:
+        with warnings.catch_warnings(action="ignore"):  # about escapes, as in "C:\Users"
+            return _as_data(ast.literal_eval(text))
+    except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+        return text
+
+
+def _as_data(value: object) -> object:
+    if isinstance(value, list | tuple):
+        return [_as_data(item) for item in cast("Sequence[object]", value)]
+    if isinstance(value, dict):
+        items = cast("dict[object, object]", value).items()
+        return {str(key): _as_data(item) for key, item in items}
+    if not is_portable(value):
+        raise ValueError(value)
+    if isinstance(value, str):
+        value.encode()  # an escape may have produced a lone surrogate
+    return value
+
+
+def _read_yaml(source: Source, inventory: AnsibleInventory) -> None:
+    inventory.sources.append(source)
+    groups = as_dict(source.data)
+    if isinstance(groups.get("plugin"), str) or "_meta" in groups:
+        raise ConfigError([source.problem(_DYNAMIC)])
+    if not groups:
+        raise ConfigError([source.problem("must be a map of groups, such as all: {hosts: …}")])
+    for name, body in groups.items():
+        _read_group(source, (name,), body, inventory)
+
+
+def _read_group(source: Source, path: KeyPath, body: object, inventory: AnsibleInventory) -> None:
+    group = str(path[-1])
+    inventory.add_group(group)
+
+    def entries(parent: KeyPath, value: object) -> Iterator[tuple[str, object, Locate]]:
+        if not isinstance(value, dict | None):
+            message = "must be a map: write each name with a colon, and without a dash"
+            inventory.problems.append(source.problem(message, parent))
+        for name, item in as_dict(cast("object", value)).items():
+            yield name, item, partial(source.problem, path=(*parent, name), key=True)
+
+    for key, section, locate_key in entries(path, body):
+        if key not in ("hosts", "children", "vars"):
+            hint = "a group has only 'hosts', 'children' and 'vars'"
+            inventory.problems.append(locate_key(f"unknown key {key!r}: {hint}"))
+            continue
+        is_one_name = isinstance(section, str) and key != "vars"
+        for name, value, locate in entries(
+            (*path, key), {section: None} if is_one_name else section
+        ):
+            if key == "vars":
+                inventory.set_group_variable(group, name, value, locate)
+            elif key == "children":
+                _read_group(source, (*path, key, name), value, inventory)
+                inventory.add_child(group, name, locate)
+            else:
+                variables = Layer("")
+                for variable in entries((*path, key, name), value):
+                    variables.set(*variable)
+                inventory.add_hosts(name, group, variables, locate)

@@ -1,0 +1,65 @@
+"""Give YAML values the types that they have in Ansible, which follows YAML 1.1."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable
+from typing import cast
+
+import yaml
+from yaml.constructor import SafeConstructor
+from yaml.resolver import Resolver
+
+from preflight.project.nested import KeyPath, as_dict, as_list
+from preflight.project.parsing.source import PLAIN, Builder
+
+VAULT_HEADER = "$ANSIBLE_VAULT;"
+ENCRYPTED = f"{VAULT_HEADER} (not readable)"
+"""Stands for a value with the tag ``!vault``."""
+
+_CONVERTED = ("null", "bool", "int", "float")  # dates stay text
+_OCTAL = re.compile(r"0[0-9_]+")
+_resolve = cast("Callable[[type, str, tuple[bool, bool]], str]", Resolver().resolve)  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
+
+
+class AnsibleBuilder(Builder):
+    """Reads ``yes`` as true, ``1.10`` as 1.1, and keys of any type as text.
+
+    ``0644`` stays text: as the number 420, a ``mode`` would mean something else here.
+    """
+
+    def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Return the value of a scalar, which may have one of Ansible's tags."""
+        text: str = node.value
+        if node.tag == "!vault":
+            return ENCRYPTED
+        if node.tag == "!unsafe":
+            return text.replace("{{", "{{ '{{' }}")
+        if node.tag != PLAIN:
+            return super().value_of(node, path)
+        tag = _resolve(yaml.ScalarNode, text, (True, False))
+        if tag.rpartition(":")[2] not in _CONVERTED or _OCTAL.fullmatch(text):
+            return text
+        construct = cast("Callable[[yaml.Node], object]", SafeConstructor().construct_object)  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
+        try:
+            value = construct(yaml.ScalarNode(tag, text))
+        except ValueError:
+            return text
+        return value if is_portable(value) else text
+
+    def key_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Return a key as it is written."""
+        return node.value
+
+
+def is_portable(value: object) -> bool:
+    """Return whether a scalar survives the encodings of bundles, events and worker processes."""
+    if isinstance(value, float):
+        return math.isfinite(value)
+    return abs(value) < 2**63 if isinstance(value, int) else isinstance(value, str | None)
+
+
+def is_encrypted(value: object) -> bool:
+    """Return whether a value is, or contains, one that Ansible Vault encrypted."""
+    return value is ENCRYPTED or any(map(is_encrypted, as_dict(value).values() or as_list(value)))

@@ -1,0 +1,302 @@
+"""Assemble and validate an inventory from ``preflight.yml``, ``hosts_file`` and ``vars_dir``."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from preflight.errors import ConfigError, Problem, sort_problems
+from preflight.project.inventory.ansible_connection import (
+    PASSWORDS,
+    Connection,
+    UnreachableError,
+    lost_variables,
+)
+from preflight.project.inventory.ansible_file import AnsibleInventory, read_ansible_inventory
+from preflight.project.inventory.ansible_yaml import is_encrypted
+from preflight.project.inventory.csv_hosts import HostTable
+from preflight.project.inventory.groups import GroupCycleError, GroupTree
+from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, HostEntry, make_hosts
+from preflight.project.inventory.layers import InventoryVariables
+from preflight.project.inventory.variable_files import FOLDERS, Layer, Locate, VariableFiles
+from preflight.project.nested import KeyPath
+from preflight.project.parsing.source import Source
+from preflight.project.parsing.suggest import did_you_mean
+from preflight.project.schema import Violation, convert, violations
+from preflight.project.templating.scope import REFERENCE
+from preflight.system.paths import resolve_path
+
+_NOT_BARE_ADDRESS = re.compile(r"@|//|^[^:]*:[0-9]+$|\]:")  # does not match a bare IPv6 address
+_BAD_NAME = re.compile(r"[/\x00-\x1f\x7f,]|^\s|\s$|^$")
+_MAX_PROBLEMS = 100  # explaining a host is slow, and one wrong variable may affect all of them
+_MAX_LISTED = 5
+
+
+class _Group(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    vars: dict[str, object] = {}
+    children: list[str] = []
+
+
+class RawInventory(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """The schema of ``inventory`` in ``preflight.yml``."""
+
+    vars: dict[str, object] = {}
+    groups: dict[str, _Group | None] = {}
+    hosts: list[HostEntry] = []
+    hosts_file: str = ""
+    vars_dir: str | list[str] = []
+
+
+class Inventory(NamedTuple):
+    """An inventory; its fields are described in ``Project``."""
+
+    hosts: list[Host]
+    groups: list[str]
+    variables: InventoryVariables
+    warnings: list[Problem]
+    paths: list[Path]
+    sources: list[Source]
+
+
+class _Entry(NamedTuple):
+    """A host as it is written, and a function that locates a violation in it."""
+
+    host: HostEntry
+    problem: Callable[[Violation], Problem]
+
+
+def read_inventory(folder: Path, source: Source, raw: RawInventory) -> Inventory:
+    """Read the inventory of the project in ``folder``. Raises :class:`ConfigError`."""
+    return _Assembly(folder, source, raw).inventory()
+
+
+class _Assembly:
+    def __init__(self, folder: Path, source: Source, raw: RawInventory) -> None:
+        self._folder = folder
+        self._source = source
+        self._raw = raw
+        self._problems: list[Problem] = []
+        self._warnings: list[Problem] = []
+        self._hosts_file = resolve_path(folder, raw.hosts_file) if raw.hosts_file else None
+        self._ansible = read_ansible_inventory(self._hosts_file) if self._hosts_file else None
+        self._files = VariableFiles(folder, like_ansible=self._ansible is not None)
+        imported = [name for name in self._ansible.groups if name != "all"] if self._ansible else []
+        self._groups = dict.fromkeys([*raw.groups, *imported])
+
+    def inventory(self) -> Inventory:
+        entries = list(self._listed_entries())
+        tree = self._group_tree()
+        ansible_names = list(self._ansible.hosts) if self._ansible else []
+        variables = self._variables([*(entry.host.name for entry in entries), *ansible_names])
+        if self._ansible is not None and not self._problems:
+            entries += self._ansible_entries(self._ansible, tree, variables)
+        self._problems += _host_problems(entries, self._groups)
+        hosts, jump_violations = make_hosts([entry.host for entry in entries])
+        for index, item in jump_violations:
+            self._problems.append(entries[index].problem(item._replace(path=("jump", *item.path))))
+        if self._problems:
+            raise ConfigError(_distinct(self._problems))
+        for index, host in enumerate(hosts):
+            if host.name not in variables.ansible_hosts:
+                groups = tree.expand(host.groups)
+                hosts[index] = host if groups is host.groups else replace(host, groups=groups)
+        self._warnings += _ambiguous_names(entries, hosts, self._groups)
+        return Inventory(
+            hosts=hosts,
+            groups=list(self._groups),
+            variables=variables,
+            warnings=_distinct(self._warnings),
+            paths=[*filter(None, [self._hosts_file]), *self._files.paths],
+            sources=[*(self._ansible.sources if self._ansible else ()), *self._files.sources],
+        )
+
+    def _locate(self, *path: str | int, key: bool = False) -> Locate:
+        return partial(self._source.problem, path=("inventory", *path), key=key)
+
+    def _listed_entries(self) -> Iterator[_Entry]:
+        """Yield the hosts of ``preflight.yml`` and of a spreadsheet."""
+
+        def inline_problem(index: int, item: Violation) -> Problem:
+            return self._locate("hosts", index, *item.path, key=item.key)(item.message)
+
+        for index, host in enumerate(self._raw.hosts):
+            yield _Entry(host, partial(inline_problem, index))
+        if self._hosts_file is not None and self._ansible is None:
+            table = HostTable(self._hosts_file)
+            self._warnings += table.warnings
+            for index, host in enumerate(table.entries):
+                yield _Entry(host, partial(table.problem, index))
+
+    def _group_tree(self) -> GroupTree:
+        imported = self._ansible.children if self._ansible else {}
+        children = {name: dict(imported.get(name, {})) for name in self._groups}
+        for name, group in self._raw.groups.items():
+            for index, child in enumerate(group.children if group else ()):
+                locate = children[name][child] = self._locate("groups", name, "children", index)
+                if child not in self._groups:
+                    hint = did_you_mean(child, self._groups) or "; add it under inventory.groups"
+                    self._problems.append(locate(f"the group {child!r} is not defined{hint}"))
+        try:
+            return GroupTree(children)
+        except GroupCycleError as exc:
+            raise ConfigError([children[exc.names[0]][exc.names[1]](str(exc))]) from None
+
+    def _variables(self, host_names: Sequence[str]) -> InventoryVariables:
+        files, ansible = self._files, self._ansible
+        folders = self._variable_folders()
+        group_names = dict.fromkeys(["all", *self._groups])
+        names = dict.fromkeys([*host_names, LOCALHOST.name])
+        group_files = [files.read(path / FOLDERS[0], group_names, "group") for path in folders]
+        host_files = [files.read(path / FOLDERS[1], names, "host") for path in folders]
+        self._problems += files.problems
+        self._warnings += files.warnings
+        groups = {name: [layer] for name, layer in (ansible.groups if ansible else {}).items()}
+        foreign = [
+            *(layers[0] for layers in groups.values()),
+            *(host.vars for host in (ansible.hosts.values() if ansible else ())),
+            *(
+                layer
+                for table in (*group_files, *host_files)
+                for found in table.values()
+                for layer in found
+            ),
+        ]
+        self._warnings += lost_variables(foreign, connects=ansible is not None)
+        everywhere = [*groups.pop("all", ()), self._own_layer("inventory", self._raw.vars, ())]
+        for name, group in self._raw.groups.items():
+            layer = self._own_layer(f"group {name}", group.vars if group else {}, ("groups", name))
+            groups.setdefault(name, []).append(layer)
+        values = (item for layer in foreign for item in layer.values.items())
+        return InventoryVariables(
+            everywhere=everywhere,
+            groups=groups,
+            group_files=group_files,
+            host_files=host_files,
+            ansible_hosts=frozenset(ansible.hosts if ansible else ()),
+            encrypted=frozenset(name for name, value in values if is_encrypted(value)),
+        )
+
+    def _own_layer(self, name: str, values: dict[str, object], path: KeyPath) -> Layer:
+        return Layer(name, values, {key: self._locate(*path, "vars", key) for key in values})
+
+    def _variable_folders(self) -> list[Path]:
+        """Return the folders in ``vars_dir``, and report those that are missing or forgotten."""
+
+        def has_files(folder: Path) -> bool:
+            return any(os.path.lexists(folder / name) for name in FOLDERS)
+
+        names = [self._raw.vars_dir] if isinstance(self._raw.vars_dir, str) else self._raw.vars_dir
+        folders = [resolve_path(self._folder, name or ".") for name in names]
+        for folder in folders:
+            message = f"{folder} has no group_vars or host_vars: name the folder that contains them"
+            if not os.path.isdir(folder) or folder.name in FOLDERS:
+                self._problems.append(self._locate("vars_dir")(message))
+            elif not has_files(folder):  # Git does not keep empty folders
+                self._warnings.append(self._locate("vars_dir")(message))
+        if self._ansible is not None and self._hosts_file is not None:
+            read = set(map(os.path.realpath, folders))
+            for folder in dict.fromkeys([self._hosts_file.parent, self._folder]):
+                if has_files(folder) and os.path.realpath(folder) not in read:
+                    is_inside = folder.is_relative_to(self._folder)
+                    name = (folder.relative_to(self._folder) if is_inside else folder).as_posix()
+                    message = (
+                        f"group_vars and host_vars in {name!r} are not read: add it to vars_dir"
+                    )
+                    self._warnings.append(self._locate("hosts_file")(message))
+        return folders
+
+    def _ansible_entries(
+        self, ansible: AnsibleInventory, tree: GroupTree, variables: InventoryVariables
+    ) -> Iterator[_Entry]:
+        left_out: dict[str, tuple[Problem, list[str]]] = {}
+        for name, host in ansible.hosts.items():
+            if len(self._problems) >= _MAX_PROBLEMS:
+                break
+            groups = tree.expand_by_depth(list(host.groups) or ["ungrouped"], ansible.priorities)
+            layers = variables.layers(name, groups, host.vars, like_ansible=True)
+            try:
+                connection = Connection(name, layers, host.locate)
+            except UnreachableError as exc:
+                left_out.setdefault(str(exc.problem), (exc.problem, []))[1].append(name)
+                continue
+            except ConfigError as exc:
+                self._problems += exc.problems
+                continue
+            self._warnings += connection.warnings
+            problem = partial(_ansible_problem, connection.locations, host.locate)
+            own = {key: value for key, value in host.vars.values.items() if key not in PASSWORDS}
+            fields = {**connection.fields, "name": name, "groups": groups, "vars": own}
+            try:
+                yield _Entry(convert(fields, HostEntry), problem)
+            except msgspec.ValidationError:
+                self._problems += map(problem, violations(fields, HostEntry, templates=False))
+        for cause, names in left_out.values():
+            more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
+            cause.message += f"; left out: {', '.join(names[:_MAX_LISTED])}{more}"
+            self._warnings.append(cause)
+
+
+def _ansible_problem(locations: dict[str, Locate], fallback: Locate, item: Violation) -> Problem:
+    field = str(item.path[0]) if item.path else "name"
+    return locations.get(field, fallback)(f"{field}: {item.message}")
+
+
+def _distinct(problems: Sequence[Problem]) -> list[Problem]:
+    """Sort problems, and drop the repeats that a group's variable causes on each of its hosts."""
+    return sort_problems({str(problem): problem for problem in problems}.values())
+
+
+def _host_problems(entries: Sequence[_Entry], groups: Collection[str]) -> Iterator[Problem]:
+    seen: dict[str, _Entry] = {}
+    for entry in entries:
+        first = seen.setdefault(entry.host.name, entry)
+        yield from map(entry.problem, _host_violations(entry.host, groups))
+        if first is not entry:
+            here, there = (item.problem(Violation((), "")) for item in (entry, first))
+            place = (
+                f"line {there.line}"
+                if here.file == there.file
+                else f"{Path(there.file).name}:{there.line}"
+            )
+            message = f"target {entry.host.name!r} is already defined at {place}: rename one"
+            yield entry.problem(Violation(("name",), message))
+
+
+def _host_violations(host: HostEntry, groups: Collection[str]) -> Iterator[Violation]:
+    if _BAD_NAME.search(host.name):
+        message = "must be a name without '/', ',', control characters or surrounding spaces"
+        yield Violation(("name",), f"{host.name!r} {message}")
+    for field in ("username", "address"):
+        if str(getattr(host, field)).startswith(REFERENCE):
+            allowed = "'password', 'private_key' and 'private_key_passphrase'"
+            yield Violation((field,), f"only {allowed} can be secrets")
+    if "{{" in host.address:
+        yield Violation(("address",), "templates are not allowed here: write each target's address")
+    elif _NOT_BARE_ADDRESS.search(host.address.removeprefix(REFERENCE)):
+        hint = "set 'username' and 'port' separately"
+        yield Violation(("address",), f"{host.address!r} is not a plain address: {hint}")
+    for position, group in enumerate(host.groups):
+        if group not in groups:
+            hint = did_you_mean(group, groups) or "; add it under inventory.groups"
+            message = f"the group {group!r} of {host.name!r} is not defined{hint}"
+            yield Violation(("groups", position), message)
+
+
+def _ambiguous_names(
+    entries: Sequence[_Entry], hosts: Sequence[Host], groups: Collection[str]
+) -> Iterator[Problem]:
+    """Warn about each host whose name selects other hosts, as that of a group."""
+    for entry, host in zip(entries, hosts, strict=True):
+        if host.name == "all" or host.name in groups:
+            members = [other.name for other in hosts if host.name in ("all", *other.groups)]
+            if members != [host.name]:
+                hint = f"rename one, or select the host with -t {HOST_PREFIX}{host.name}"
+                message = f"{host.name!r} is also a group, which -t {host.name} selects: {hint}"
+                yield entry.problem(Violation(("name",), message))

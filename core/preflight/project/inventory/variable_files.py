@@ -1,0 +1,119 @@
+"""Layers of inventory variables, and the files in ``group_vars`` and ``host_vars``."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+from typing import TypeAlias
+
+import msgspec
+
+from preflight.errors import ConfigError, Problem
+from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder
+from preflight.project.nested import as_dict
+from preflight.project.parsing.source import Builder, Source, parse_source, read_text
+from preflight.project.parsing.suggest import did_you_mean
+
+Locate: TypeAlias = Callable[[str], Problem]
+"""Turns a message into a problem at a certain place. Finding the line is deferred until then."""
+
+FOLDERS = ("group_vars", "host_vars")
+_SUFFIXES = ("", ".yml", ".yaml", ".json")  # in Ansible's order of preference
+
+
+class Layer(msgspec.Struct, frozen=True):
+    """The variables from one place, under the ``name`` that ``inventory show`` prints."""
+
+    name: str
+    values: dict[str, object] = {}
+    locations: dict[str, Locate] = {}
+
+    def set(self, name: str, value: object, locate: Locate) -> None:
+        """Add or replace a variable."""
+        self.values[name] = value
+        self.locations[name] = locate
+
+
+class VariableFiles:
+    """Reads the ``group_vars`` and ``host_vars`` of folders, in increasing precedence.
+
+    With ``like_ansible``, values have the types that Ansible gives them. ``paths`` lists the files
+    and folders that were read.
+    """
+
+    def __init__(self, project: Path, *, like_ansible: bool) -> None:
+        self._project = project
+        self._builder = AnsibleBuilder if like_ansible else Builder
+        self.sources: list[Source] = []
+        self.paths: list[Path] = []
+        self.problems: list[Problem] = []
+        self.warnings: list[Problem] = []
+
+    def read(self, folder: Path, names: Collection[str], kind: str) -> dict[str, list[Layer]]:
+        """Return the layers of each of ``names``, and warn about files that belong to none."""
+        unused = dict.fromkeys(self._list(folder)) if os.path.lexists(folder) else {}
+        layers: dict[str, list[Layer]] = {}
+        for name in names if unused else ():
+            found = [name + suffix for suffix in _SUFFIXES if name + suffix in unused]
+            if not found:
+                continue
+            layers[name] = [self._layer(path) for path in self._files(folder / found[0], ())]
+            # "a.yml" may also be the name of another host.
+            for other in (entry for entry in found[1:] if entry not in names):
+                self._warn(f"is ignored in favour of {found[0]}: merge the two", folder / other)
+            for entry in (entry for entry in found if entry == name or entry not in names):
+                del unused[entry]
+        for entry in (entry for entry in unused if not entry.lower().startswith("readme")):
+            stem = entry.removesuffix(Path(entry).suffix) if "." in entry else entry
+            hint = did_you_mean(entry.partition(".")[0], names) or ": rename or remove it"
+            message = f"is ignored because there is no {kind} {stem!r}{hint}"
+            if (owner := entry.partition(".")[0]) in names or (owner := stem) in names:
+                message = f"is ignored because of its extension: rename it to {owner}.yml"
+            self._warn(message, folder / entry)
+        return layers
+
+    def _list(self, folder: Path) -> list[str]:
+        """List a folder without hidden files and editors' backups."""
+        self.paths.append(folder)
+        try:
+            names = sorted(os.listdir(folder))
+        except OSError as exc:
+            self.problems.append(Problem(f"cannot be read: {exc.strerror}", file=str(folder)))
+            return []
+        return [name for name in names if not (name.startswith(".") or name.endswith("~"))]
+
+    def _files(self, path: Path, ancestors: Sequence[str]) -> Iterator[Path]:
+        if not os.path.isdir(path):
+            yield path
+        elif (real := os.path.realpath(path)) not in ancestors:
+            for entry in (path / name for name in self._list(path)):
+                if entry.suffix in (("",) if os.path.isdir(entry) else _SUFFIXES):
+                    yield from self._files(entry, (*ancestors, real))
+                elif not entry.name.lower().startswith("readme"):
+                    self._warn("is ignored because of its extension: rename or remove it", entry)
+
+    def _layer(self, path: Path) -> Layer:
+        is_inside = path.is_relative_to(self._project)
+        layer = Layer((path.relative_to(self._project) if is_inside else path).as_posix())
+        self.paths.append(path)
+        try:
+            text = read_text(path)
+            if text.startswith(VAULT_HEADER):
+                hint = "store its values with preflight secret encrypt, and refer to them"
+                self._warn(f"is encrypted with Ansible Vault and is not read: {hint}", path)
+                return layer
+            source = parse_source(str(path), text, self._builder)
+        except ConfigError as exc:
+            self.problems += exc.problems
+            return layer
+        if not isinstance(source.data, dict | None):
+            self.problems.append(source.problem("must be a map of variables: write 'name: value'"))
+        self.sources.append(source)
+        for name, value in as_dict(source.data).items():
+            layer.set(name, value, partial(source.problem, path=(name,), key=True))
+        return layer
+
+    def _warn(self, message: str, path: Path) -> None:
+        self.warnings.append(Problem(message, file=str(path)))
