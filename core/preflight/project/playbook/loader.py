@@ -24,9 +24,9 @@ from preflight.project.playbook.raw import (
     merge_become,
     split_names,
 )
-from preflight.project.playbook.result_links import link_results
 from preflight.project.playbook.steps import Step, StepReader
 from preflight.project.playbook.task_keys import task_keys
+from preflight.project.playbook.used_vars import link_results
 from preflight.project.schema import convert as as_type
 from preflight.project.templating.inputs import Input, coerce
 from preflight.project.templating.template import has_template

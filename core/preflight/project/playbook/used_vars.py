@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, cast
 
+from msgspec.structs import replace
+
 from preflight.errors import PreflightError
 from preflight.project.nested import as_dict, texts_in
-from preflight.project.playbook.model import Action, TaskSpec, action_chain
+from preflight.project.playbook.model import Action, Playbook, TaskSpec, action_chain
+from preflight.project.playbook.task_texts import read_template
 from preflight.project.templating.template import mentioned_vars
 
 _Chain = tuple[str, ...]
@@ -56,6 +59,47 @@ def mentioned_names(variables: Mapping[str, object], texts: Iterable[Text]) -> s
             if prefix:
                 pending += map(Text, texts_in(value))
     return None if () in seen else {chain[0] for chain in seen}
+
+
+def link_results(playbook: Playbook) -> Playbook:
+    """Return the playbook with each task's ``reads`` filled in and added to its dependencies.
+
+    The links are static, so a result never depends on the timing of background tasks.
+    """
+    registered: dict[str, dict[str, str]] = {}  # action key, or "" -> result name -> task key
+    tasks: list[TaskSpec] = []
+    for task in playbook.tasks:
+        levels = [*(action.key for action in task.actions), ""]
+        visible = {key: name for level in levels for name, key in registered.get(level, {}).items()}
+        if visible:
+            names = _names_read(task, playbook)
+            reads = {key: name for key, name in visible.items() if names is None or name in names}
+            depends_on = list(dict.fromkeys([*task.depends_on, *reads]))
+            task = replace(task, reads=reads, depends_on=depends_on)
+        if task.register:
+            registered.setdefault(levels[0], {})[task.register] = task.key
+        tasks.append(task)
+    return replace(playbook, tasks=tasks)
+
+
+def _names_read(task: TaskSpec, playbook: Playbook) -> set[str] | None:
+    """Return the variable names that a task may read, or ``None`` if it may read any."""
+    # Inside an action, a result shadows an input of the same name.
+    texts = [text._replace(inputs=frozenset[str]()) for text in texts_of(task)]
+    if "content_template" in task.params:
+        template = read_template(task, playbook)
+        if template is None:
+            return None
+        texts.append(Text(template[1], task.item_names, file=True))
+    names: set[str] = set()
+    # With targets, a definition that another file overrides still counts on some hosts.
+    has_targets = any(file.targets for file in playbook.files[:-1])
+    layers = [file.vars for file in playbook.files] if has_targets else []
+    for layer in (playbook.vars, *layers):
+        if (found := mentioned_names(playbook.vars | layer, texts)) is None:
+            return None
+        names |= found
+    return names
 
 
 def referenced_strings(variables: Mapping[str, object], template: Text) -> set[str]:
