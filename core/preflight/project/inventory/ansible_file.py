@@ -57,6 +57,7 @@ class AnsibleInventory:
         self.priorities: dict[str, int] = {}
         self.sources: list[Source] = []
         self.problems: list[Problem] = []
+        self.warnings: list[Problem] = []
         self.add_group("all")
         self.add_group("ungrouped")
 
@@ -186,7 +187,11 @@ def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
             elif kind == "hosts":
                 _read_host_line(line, group, inventory, locate)
             elif kind == "vars":
-                inventory.set_group_variable(group, *_assignment(line, strip=True), locate)
+                name, value = _assignment(line, strip=True)
+                inventory.set_group_variable(group, name, value, locate)
+                if line.endswith(str(value)) and re.search(r"\s[#;]", str(value)):
+                    hint = "move the comment to its own line, or put the value in quotes"
+                    inventory.warnings.append(locate(f"the value of {name} has a comment: {hint}"))
             elif kind == "children":
                 if not (child := _CHILD.fullmatch(line)):
                     raise ValueError("expected the name of one group")

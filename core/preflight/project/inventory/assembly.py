@@ -215,6 +215,7 @@ class _Assembly:
     def _ansible_entries(
         self, ansible: AnsibleInventory, tree: GroupTree, variables: InventoryVariables
     ) -> Iterator[_Entry]:
+        self._warnings += ansible.warnings
         left_out: dict[str, tuple[Problem, list[str]]] = {}
         for name, host in ansible.hosts.items():
             if len(self._problems) >= _MAX_PROBLEMS:

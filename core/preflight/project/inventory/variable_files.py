@@ -108,10 +108,11 @@ class VariableFiles:
         except ConfigError as exc:
             self.problems += exc.problems
             return layer
+        variables = as_dict(source.data)
         if not isinstance(source.data, dict | None):
             self.problems.append(source.problem("must be a map of variables: write 'name: value'"))
         self.sources.append(source)
-        for name, value in as_dict(source.data).items():
+        for name, value in variables.items():
             layer.set(name, value, partial(source.problem, path=(name,), key=True))
         return layer
 

@@ -9,7 +9,7 @@ import contextlib
 import errno
 import gc
 import re
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Generator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import TypeAlias, cast
@@ -207,7 +207,7 @@ def parse_source(file: str, text: str, builder_type: type[Builder] | None = None
 def _compose(file: str, text: str) -> yaml.Node | None:
     """Return the only document that has content, so that a trailing ``---`` does no harm."""
     root: yaml.Node | None = None
-    for node in cast("Iterator[yaml.Node]", yaml.compose_all(text, Loader=_LOADER)):  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
+    for node in yaml.compose_all(text, Loader=_LOADER):
         if node.tag == PLAIN and not node.value:
             continue
         if root is not None:

@@ -70,6 +70,8 @@ def test_what_is_not_carried_over_is_named_once(tmp_path: Path) -> None:
         "ansible_become=true\n"
         "ansible_password={{ lookup('env', 'PW') }}\n"
         "title={{ inventory_hostname | upper }}\n"
+        "page=map # for now\n"
+        "colour='dark #2' # fine\n"
         "fine={{ target.groups }}\n",
     )
     assert [host.name for host in project.hosts] == ["pc1", "pc2"]
@@ -81,6 +83,7 @@ def test_what_is_not_carried_over_is_named_once(tmp_path: Path) -> None:
         "5: ansible_become is not carried over: set become in the playbook",
         "6: ansible_password is not carried over: a template here can only name another",
         "7: title uses inventory_hostname, which variables lack here; write target.name",
+        "8: the value of page has a comment: move the comment to its own line",
     ]
     pairs = zip(warnings(project), expected, strict=True)
     assert [found[: len(start)] for found, start in pairs] == expected
