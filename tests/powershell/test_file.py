@@ -38,6 +38,13 @@ async def test_file_line_keeps_utf16_and_line_endings(bench, machine):
     assert machine.path(path).read_bytes() == "[größe]\r\nvolume=7\r\n".encode("utf-16")
 
 
+async def test_file_line_edits_a_large_file(bench, machine):
+    path, comments = r"C:\php.ini", b"; a comment\r\n" * 10_000
+    machine.write(path, comments + b"memory=1\r\n")
+    await bench.converge("file_line", path=path, line="memory=2", like="memory=*")
+    assert machine.path(path).read_bytes() == comments + b"memory=2\r\n"
+
+
 ADMINISTRATORS = ["S-1-5-32-544", "Allow", 0x1F01FF]
 USERS_READ = ["S-1-5-32-545", "Allow", 0x1200A9]
 

@@ -58,6 +58,7 @@ from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.claims import content_claims
 from preflight.modules.support.content import content_at, put_content
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import PathState, expect_file, expect_writable
@@ -291,6 +292,7 @@ BUILTIN = Builtin(
     ByRuntime(DownloadModule(), "download"),
     Requirements(runtimes=EVERYWHERE),
     category="files",
+    claims=content_claims("url"),
     elevation=in_protected_folder("dest"),
     ansible={"get_url": "{url: 'https://example.org/film.mp4', dest: /srv/film.mp4}"},
     param_hints={

@@ -383,7 +383,7 @@ def _trial(machine: Machine) -> Trial:
 def _claims(args: Args) -> Iterable[Claim]:
     if args.get("create_only", False) is not False:
         return claims_on("path", "dest")(args)
-    return content_claims(args, "src", "remote_src", "content", "content_template")
+    return content_claims("src remote_src content content_template")(args)
 
 
 BUILTIN = Builtin(

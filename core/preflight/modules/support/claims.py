@@ -56,8 +56,12 @@ def claims_on_each(param: str, claims: Claims, key: str = "name") -> Claims:
     )
 
 
-def content_claims(args: Args, *sources: str) -> Iterator[Claim]:
-    """Yield the claims of a module that writes the file ``dest`` from one of ``sources``."""
-    yield from claims_on("path", "dest", "mode owner group")(args)
-    if content := [(name, args[name]) for name in sources if args.get(name) is not None]:
-        yield Claim(("path", args.get("dest")), "content", content)
+def content_claims(sources: str) -> Claims:
+    """Return the claims of a module that writes the file ``dest`` from one of ``sources``."""
+
+    def claims(args: Args) -> Iterator[Claim]:
+        yield from claims_on("path", "dest", "mode owner group")(args)
+        if content := [(name, args[name]) for name in sources.split() if name in args]:
+            yield Claim(("path", args.get("dest")), "content", content)
+
+    return claims
