@@ -7,7 +7,7 @@ import logging
 import time
 from collections.abc import Collection, Iterable
 from contextlib import suppress
-from dataclasses import replace
+from copy import copy
 from typing import cast
 
 from preflight.control import Scope as CancelScope
@@ -324,7 +324,9 @@ class TaskRun:
         for args, ctx, checked, error in failures:
             if isinstance(error, ReviewError) or error.reason in INTERRUPTED:
                 continue
-            quiet = replace(ctx, output=lambda _stream, _line: None, after_failure=False)
+            quiet = copy(ctx)
+            quiet.output = lambda _stream, _line: None
+            quiet.after_failure = False
             with suppress(PreflightError):
                 check = await module.check(args, quiet)
                 if check.needs_change and hash(tuple(check.changes)) == checked:
