@@ -1,12 +1,15 @@
 """``download``, ``archive``, ``symlink``, ``authorized_key`` and ``validate`` on Windows."""
 
+import asyncio
 import os
 
 import pytest
 
 from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
+from preflight.modules.support.transfer.staging import staging_name
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
+from tests.support.web_scenarios import disagreements
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.targets import shares_powershell
 
@@ -113,3 +116,31 @@ async def test_file_copies_from_the_target(bench, machine):
         assert (await bench.check("file", **args)).needs_change
         await bench.apply("file", **args)
         assert [file.read_bytes() for file in (machine.drive / "App").iterdir()] == [content]
+
+
+async def test_download_agrees_with_curl(bench, machine):
+    def locate(name):
+        return rf"C:\Films\{name}", machine.path(rf"C:\Films\{name}")
+
+    seeds = range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "8")))
+    found = await disagreements(bench, seeds, ["target"], locate, ascii_cookies=True)
+    assert not found, "\n\n".join(found)
+
+
+async def test_download_of_a_lost_run_gives_way(bench, machine, web):
+    args = {"dest": r"C:\Films\film", "checksum": CHECKSUM}
+    lost = asyncio.create_task(bench.apply("download", url=f"{web.url}/stall", **args))
+    assert await asyncio.to_thread(web.stalled.wait, 60)
+    (claim,) = machine.path(r"C:\Films").glob(".*/*.*")
+    claim.unlink()  # as the next run does
+    with pytest.raises(ModuleError, match="another run has taken over"):
+        await lost
+    await bench.apply("download", url=web.url, **args)
+    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
+
+
+async def test_file_removes_an_abandoned_transfer(bench, machine):
+    machine.write(r"C:\App\film", b"old")
+    machine.write(rf"C:\App\{staging_name('film')}\part", b"new")
+    await bench.converge("file", dest=r"C:\App\film", content="old")
+    assert os.listdir(machine.drive / "App") == ["film"]

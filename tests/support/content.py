@@ -28,7 +28,10 @@ class _Handler(BaseHTTPRequestHandler):
         if start:
             self.send_header("Content-Range", f"bytes {start}-{len(FILM) - 1}/{len(FILM)}")
         body = b"not the film" if path in ("/missing", "/redirect") else FILM[start:]
-        self.send_header("Content-Length", str(len(body)))
+        if query.startswith("Content-"):
+            self.send_header(*query.split("="))
+        if path != "/unsized":
+            self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         is_cut = path in ("/cut", "/stall") or (
             path == "/no-range" and len(self.server.requests) == 1

@@ -23,10 +23,10 @@ from preflight.modules.support.transfer.http import Request, Response, send_with
 from preflight.modules.support.transfer.staging import (
     folders_of,
     split_path,
-    staged_name,
     staging_beside,
+    staging_name,
 )
-from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
+from preflight.modules.support.transfer.tree import Tree
 from preflight.system.cancellation import run_shielded
 
 _CLEANUP_S = 15
@@ -108,11 +108,6 @@ async def remote_content(path: str, ctx: TaskContext) -> Content:
 async def open_staging_beside(path: str, ctx: TaskContext) -> Tree:
     """Create and list the staging folder for the file at a real path."""
     return await folders_of(ctx).open_staging(staging_beside(path, ctx))
-
-
-def staging_name(name: str) -> str:
-    """Return the name of the staging folder for the single file ``name``."""
-    return f"{STAGING_NAME}-{staged_name(name, '')[:8]}"
 
 
 def has_leftover(state: PathState) -> bool:

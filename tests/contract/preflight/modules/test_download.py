@@ -1,14 +1,20 @@
 import asyncio
 import os
+import re
+import shutil
+import signal
 import ssl
 import subprocess
 
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.events.masking.forms import secret_forms
 from preflight.modules.download import DownloadParams
 from preflight.modules.support.transfer.http import Request, Response, fetch
 from preflight.modules.support.transfer.scratch import shared_scratch
+from preflight.modules.support.transfer.staging import staged_name, staging_name
+from preflight.modules.support.transfer.urls import parse_url
 from tests.support.content import CHECKSUM, FILM, serve, web
 from tests.support.web_scenarios import disagreements
 
@@ -139,6 +145,11 @@ async def test_redirect_to_http_needs_a_checksum():
     ("args", "message"),
     [
         ({"url": "file:///none"}, "must start with http"),
+        (
+            {"url": "http://anna:sesame/1@127.0.0.1/"},
+            "^url has an invalid host name or port: [^']*$",
+        ),
+        ({"url": "http://straße.invalid/"}, "ASCII form"),
         ({"headers": {"A": "b\nC: d"}}, "one line"),
         ({"checksum": "md5:00"}, "SHA-256"),
     ],
@@ -157,3 +168,97 @@ async def test_agrees_with_curl(bench, film):
     assert not (found := await disagreements(bench, seeds, ["target", "controller"], locate)), (
         "\n\n".join(found)
     )
+
+
+async def test_curl_of_a_lost_run_is_stopped(bench, web, film):
+    part = film.parent / staging_name(film.name) / staged_name("download", CHECKSUM)
+    part.parent.mkdir(parents=True)
+    lost, other = [
+        await asyncio.create_subprocess_exec("curl", "-qs", "--output", file, f"{web.url}/stall")
+        for file in (part, bench.folder / "other")
+    ]
+    assert await asyncio.to_thread(web.stalled.wait, 60)
+    await bench.apply("download", url=web.url, dest=str(film), checksum=CHECKSUM)
+    other.terminate()
+    assert (await lost.wait(), await other.wait()) == (-signal.SIGKILL, -signal.SIGTERM)
+    assert (film.read_bytes(), os.listdir(film.parent)) == (FILM, [film.name])
+
+
+@both_ways
+@pytest.mark.parametrize("path", ["film", "unsized"])
+async def test_file_that_cannot_fit_leaves_the_disk_free(bench, web, monkeypatch, via, path):
+    disk = bench.folder / "disk"
+    disk.mkdir()
+    mount = ["mount", "-t", "tmpfs", "-o", "size=64k", "none", disk]
+    if subprocess.run(mount, capture_output=True, check=False).returncode:
+        pytest.skip("nothing can be mounted here")
+    try:
+        monkeypatch.setenv("XDG_CACHE_HOME", str(disk if via == "controller" else bench.folder))
+        args = {"url": f"{web.url}/{path}", "dest": str(disk / "film"), "checksum": CHECKSUM}
+        with pytest.raises(ModuleError, match=f"no space left on the {via}"):
+            await bench.apply("download", **args, via=via)
+        assert shutil.disk_usage(disk).used == 0
+    finally:
+        subprocess.run(["umount", "--lazy", disk], check=True)
+
+
+async def test_partial_data_outlasts_errors_until_it_is_not_needed(bench, web, film):
+    part = film.parent / staging_name(film.name) / staged_name("download", CHECKSUM)
+    part.parent.mkdir(parents=True)
+    part.write_bytes(FILM[:100])
+    args = {"url": f"{web.url}/missing", "dest": str(film), "checksum": CHECKSUM}
+    with pytest.raises(ModuleError, match="HTTP 404"):
+        await bench.apply("download", **args)
+    assert part.read_bytes() == FILM[:100]
+    film.write_bytes(FILM)
+    await bench.converge("download", **args)
+    assert os.listdir(film.parent) == [film.name]
+
+
+@both_ways
+async def test_digest_of_a_private_file_is_never_shown(bench, web, tmp_path, via):
+    file = tmp_path / "pin"
+    file.touch(0o600)
+    args = {"url": web.url, "dest": str(file), "checksum": "0" * 64, "via": via}
+    shown = str((await bench.check("download", **args)).redacted)
+    with pytest.raises(ModuleError, match="SHA-256 differs") as caught:
+        await bench.apply("download", **args)
+    assert not re.search("[0-9a-f]{64}", shown + caught.value.message)
+
+
+def test_secret_is_masked_as_the_url_escapes_it():
+    secret = "größe pass&word\\"
+    assert parse_url(f"http://a/?{secret}").query[1:] in secret_forms(secret)
+
+
+@both_ways
+async def test_credentials_stay_with_their_origin(bench, web, film, via):
+    other = f"localhost:{web.server_port}"
+    url = (
+        web.url.replace("//", "//anna:sesame@")
+        + f"/redirect?//{other}/redirect?//bo@{other}/missing"
+    )
+    with pytest.raises(ModuleError, match=f"download {web.url}/redirect: "):
+        await bench.apply("download", url=url, dest=str(film), via=via)
+    logins = [request["Authorization"] for request in web.requests]
+    assert logins == ["Basic YW5uYTpzZXNhbWU=", None, "Basic Ym86"]
+
+
+@both_ways
+async def test_web_page_in_place_of_a_file_warns(bench, web, tmp_path, via):
+    args = {"url": f"{web.url}/?Content-Type=text/html", "via": via}
+    await bench.apply("download", **args, dest=str(tmp_path / "index.html"))
+    await bench.apply("download", **args, dest=str(tmp_path / "a.zip"), checksum=CHECKSUM)
+    assert bench.lines == []
+    await bench.apply("download", **args, dest=str(tmp_path / "b.zip"))
+    assert "sent a web page" in str(bench.lines)
+
+
+@both_ways
+async def test_other_compressions_are_kept_only_on_request(bench, web, film, via):
+    args = {"url": f"{web.url}/?Content-Encoding=br", "dest": str(film), "via": via}
+    with pytest.raises(ModuleError, match="compresses it with br"):
+        await bench.apply("download", **args)
+    assert not list(film.parent.glob("*"))
+    await bench.apply("download", **args, headers={"accept-encoding": "br"})
+    assert (film.read_bytes(), web.requests[-1].get_all("Accept-Encoding")) == (FILM, ["br"])

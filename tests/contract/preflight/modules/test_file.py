@@ -16,7 +16,7 @@ from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.target import Become
 from preflight.modules import BUILTINS
-from preflight.modules.support.target_files import staging_name
+from preflight.modules.support.transfer.staging import staging_name
 from tests.support.acl import acl_of, set_acl
 from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.modules import Workbench

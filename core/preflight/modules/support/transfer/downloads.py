@@ -147,10 +147,10 @@ class Download(NamedTuple):
             )
             raise ModuleError(f"no space left on the {spool.machine}: {free}")
         # Only a checksum makes it safe to resume. curl also saves the body of some odd statuses.
-        is_intact = response.has_file or spool.size == request.offset
+        is_intact = response.has_file or not response.status or spool.size == request.offset
         if not (self.sha256 and is_intact) or request.decode:
             await spool.discard()
-        if spool.size <= request.offset:
+        if not response.has_file or spool.size <= request.offset:
             raise ModuleError(response.error)
 
     def _needs_decoding(self, response: Response) -> bool:

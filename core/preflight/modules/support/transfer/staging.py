@@ -52,7 +52,12 @@ def split_path(path: str, ctx: TaskContext) -> tuple[str, str]:
 def staging_beside(path: str, ctx: TaskContext) -> str:
     """Return the path of the staging folder for a single file."""
     folder, name = split_path(path, ctx)
-    return posixpath.join(folder, f"{STAGING_NAME}-{staged_name(name, '')[:8]}")
+    return posixpath.join(folder, staging_name(name))
+
+
+def staging_name(name: str) -> str:
+    """Return the name of the staging folder for the single file ``name``."""
+    return f"{STAGING_NAME}-{staged_name(name, '')[:8]}"
 
 
 def disk_bytes(sizes: Iterable[int]) -> int:

@@ -14,6 +14,8 @@ function Wait-Result([object]$Task) {
         }
         $isDone = $Task.Wait(200)
         if (-not [IO.File]::Exists($claim)) {
+            $result.has_file = $false
+            $result.status = 0
             throw 'another run has taken over the download'
         }
     } while (-not $isDone)
