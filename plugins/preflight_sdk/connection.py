@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from typing import Protocol
 
     from preflight_sdk.context import Context, Wakeup
-    from preflight_sdk.dispatch import Call
 
     Send = Callable[[str, bytes], None]
 
@@ -340,6 +339,25 @@ def _failure(error: object) -> HandleError:
     if code == TOO_LARGE:
         return MessageTooLarge(message)
     return HandleError(message, code if isinstance(code, int) else OP_FAILED)
+
+
+class Call:
+    """A request from the host. ``id_text`` is its id exactly as it was sent."""
+
+    __slots__ = ("_envelope", "ctx", "id_text", "key", "method", "started")
+
+    def __init__(self, method: str, key: int | str, envelope: Envelope, ctx: Context) -> None:
+        self.method = method
+        self.key = key
+        self.id_text = envelope.id_text
+        self._envelope: Envelope | None = envelope
+        self.ctx = ctx
+        self.started = False
+
+    def take_params(self) -> object:
+        """Decode the params and release the frame. Raises ValueError for invalid JSON."""
+        envelope, self._envelope = self._envelope, None
+        return None if envelope is None else envelope.value("params")
 
 
 class WirePort:

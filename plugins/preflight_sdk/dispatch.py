@@ -6,7 +6,7 @@ from threading import Lock
 
 from preflight_sdk import errors, protocol
 from preflight_sdk.codec import Raw, encode
-from preflight_sdk.connection import WirePort
+from preflight_sdk.connection import Call, WirePort
 from preflight_sdk.context import Context
 from preflight_sdk.errors import Cancelled, MessageTooLarge
 from preflight_sdk.handle import Handle
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from typing import Protocol
 
-    from preflight_sdk.codec import Envelope
     from preflight_sdk.connection import Ops, Writer
     from preflight_sdk.handlers import Outcome
     from preflight_sdk.protocol import Handshake
@@ -60,25 +59,6 @@ if TYPE_CHECKING:
         def apply(self, ctx: Context, args: Args, handle: Handle) -> ApplyResult:
             """Bring the target into the desired state. Must be idempotent."""
             ...
-
-
-class Call:
-    """A request from the host. ``id_text`` is its id exactly as it was sent."""
-
-    __slots__ = ("_envelope", "ctx", "id_text", "key", "method", "started")
-
-    def __init__(self, method: str, key: int | str, envelope: Envelope, ctx: Context) -> None:
-        self.method = method
-        self.key = key
-        self.id_text = envelope.id_text
-        self._envelope: Envelope | None = envelope
-        self.ctx = ctx
-        self.started = False
-
-    def take_params(self) -> object:
-        """Decode the params and release the frame. Raises ValueError for invalid JSON."""
-        envelope, self._envelope = self._envelope, None
-        return None if envelope is None else envelope.value("params")
 
 
 class Calls:

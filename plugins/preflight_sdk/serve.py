@@ -10,9 +10,9 @@ from time import sleep
 
 from preflight_sdk import errors, protocol
 from preflight_sdk.codec import Envelope, Framer, Oversize, peek, split
-from preflight_sdk.connection import Ops, Writer
+from preflight_sdk.connection import Call, Ops, Writer
 from preflight_sdk.context import Context
-from preflight_sdk.dispatch import Call, Calls, Dispatcher
+from preflight_sdk.dispatch import Calls, Dispatcher
 from preflight_sdk.errors import Cancelled, HandleError, InvalidMessage, MessageTooLarge
 from preflight_sdk.handlers import describe, show_traceback
 from preflight_sdk.process import (
