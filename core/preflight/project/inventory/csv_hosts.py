@@ -30,6 +30,7 @@ _PLATFORM_SEPARATOR = re.compile(r"\s*/\s*|\s+")
 _WORKBOOKS = (".xlsx", ".xls", ".xlsm", ".ods", ".numbers")
 _DELIMITERS = ",;\t"
 _NAME_CELL = re.compile(r'(^|[,;\t])("|[^\S\t])*name("|[^\S\t])*($|[,;\t])', re.IGNORECASE)
+_ASSIGNMENT = re.compile(r"[^,;\t]*(=|:\s)")  # as in Ansible's "columns=id,name"
 _FORMULA_ERROR = re.compile(r"#(REF|N/A|NAME|VALUE|DIV/0|NUM|NULL|NV|WERT|BEZUG|ZAHL)[!?]?")
 _NUMBER = re.compile(r"(\d+([.,]\d+)?)?")
 # A decimal comma or an exponent. Longer runs of digits are more often a list, as in 80,443.
@@ -163,7 +164,8 @@ def is_spreadsheet(path: Path) -> bool:
         return False
     if suffix in (".csv", ".tsv", *_WORKBOOKS):
         return True
-    return any(map(_NAME_CELL.search, read_text(path).splitlines()))
+    headers = filter(_NAME_CELL.search, read_text(path).splitlines())
+    return any(not _ASSIGNMENT.match(line) for line in headers)
 
 
 def _delimiter(text: str) -> str:

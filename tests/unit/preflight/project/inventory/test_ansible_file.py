@@ -125,6 +125,7 @@ def test_variable_folders_are_read_only_on_request(tmp_path: Path) -> None:
 
 def test_a_spreadsheet_can_have_any_other_extension(tmp_path: Path) -> None:
     assert load(tmp_path, "Name;floor\npc;1\n", "machines.txt").hosts[0].vars == {"floor": 1}
+    assert load(tmp_path, "pc columns=id,name\n").hosts[0].vars == {"columns": "id,name"}
 
 
 @pytest.mark.parametrize(
