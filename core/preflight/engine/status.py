@@ -9,6 +9,7 @@ from pathlib import Path
 
 import msgspec
 
+from preflight.engine.findings import Assessment
 from preflight.engine.target_history import Drift, Result, TargetHistory, summarize_runs
 from preflight.events.history import PastRun, runs_folder
 from preflight.events.last_seen import Sighting, read_last_seen
@@ -17,12 +18,16 @@ from preflight.run.link.protocol import is_listening
 
 
 class TargetStatus(msgspec.Struct, frozen=True):
-    """A target's last known state. ``active_run`` is the ID of a run still working on it."""
+    """A target's last known state. ``active_run`` is the ID of a run still working on it.
+
+    ``assessment`` is ``None`` until the playbooks have been read, which takes longer.
+    """
 
     host: Host
     sighting: Sighting
     history: TargetHistory
     active_run: str = ""
+    assessment: Assessment | None = None
 
     @property
     def system(self) -> str:

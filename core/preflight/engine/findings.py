@@ -1,0 +1,69 @@
+"""What is known about a target and today's playbooks: pending tasks, and gaps in the evidence."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import msgspec
+
+
+class Cause(StrEnum):
+    """Why a target is not known to be in order, the most important cause first."""
+
+    INVALID = "invalid"  # the playbook or its state cannot be loaded
+    DIED = "died"
+    MISSED = "missed"  # an apply did not reach the target
+    REFUSED = "refused"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+    RUNNING = "running"
+    EDITED = "edited"
+    SOURCES = "sources"
+    VARIABLES = "variables"
+    ADDRESS = "address"
+    OVERWRITTEN = "overwritten"  # another task has since changed the same object
+    UNVERIFIED = "unverified"  # only a check can tell
+    UNCHECKED = "unchecked"
+    RESTART = "restart"
+
+
+class Gap(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One cause, and the tasks of one playbook that it affects, as names by key.
+
+    ``at`` and ``run_id`` identify the run that the cause refers to, if any.
+    """
+
+    cause: Cause
+    playbook: str = ""
+    tasks: dict[str, str] = {}
+    at: str = ""
+    run_id: str = ""
+    detail: str = ""
+
+
+class PendingTask(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A task that an apply would run. ``run_id`` found that, and knew the task as ``run_key``."""
+
+    playbook: str
+    key: str
+    name: str
+    at: str = ""
+    run_id: str = ""
+    run_key: str = ""
+
+
+class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A target compared with the playbooks that are meant for it.
+
+    ``playbooks`` maps their paths to the time of their oldest evidence, which is empty if there is
+    none. A task that several playbooks share is listed once.
+    """
+
+    playbooks: dict[str, str] = {}
+    pending: list[PendingTask] = []
+    gaps: list[Gap] = []
+
+    @property
+    def is_in_order(self) -> bool:
+        """Whether every task was found in order. False if no playbook is meant for the target."""
+        return bool(self.playbooks) and not self.pending and not self.gaps
