@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from shlex import quote
 from typing import Literal
 
@@ -47,6 +47,7 @@ from preflight.modules.support.params import Account, Path_, bind, quote_path, r
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign
 from preflight.modules.support.trial import Machine, Trial
+from preflight.project.playbook.model import TaskSpec
 
 # Moving the link into the parent folder renames it over the old one. Naming the old link instead
 # would move it into the folder that the link points to.
@@ -210,6 +211,10 @@ def _sibling(params: SymlinkParams) -> str:
     return posixpath.join(posixpath.dirname(params.path), ".preflight-link")
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    return lint_wildcard(task.params, "path")
+
+
 def _trial(machine: Machine) -> Trial:
     """A link in the temporary folder."""
     link = {"path": machine.path("link")}
@@ -229,7 +234,7 @@ BUILTIN = Builtin(
     category="files",
     claims=claims_on("link", "path", "to owner group"),
     elevation=ALWAYS,
-    lint=lambda task: lint_wildcard(task.params, "path"),
+    lint=_lint,
     ansible={"file": "{path: /opt/player/current, to: releases/2.4}"},
     trial=_trial,
     creates_files=True,
