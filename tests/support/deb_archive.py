@@ -104,6 +104,17 @@ class DebArchive:
         )
         (self._repository / "Packages").write_text("".join(self._index))
 
+    def move_to_source(self, name: str, version: str) -> Path:
+        """Offer a published package only in a new source, and return the file that lists it."""
+        vendor, deb = self._folder / "vendor", f"{name}_{version}_all.deb"
+        vendor.mkdir()
+        shutil.copy(self._repository / deb, vendor)
+        (vendor / "Packages").write_text(next(entry for entry in self._index if deb in entry))
+        self.withdraw(name, version)
+        source = self._folder / "etc/sources.list.d/vendor.list"
+        source.write_text(f"deb [trusted=yes] copy:{vendor} ./\n")
+        return source
+
     def withdraw(self, name: str, version: str) -> None:
         """Remove a package from the repository, leaving the downloaded index stale."""
         (self._repository / f"{name}_{version}_all.deb").unlink()
@@ -117,9 +128,9 @@ class DebArchive:
         return dict(line.split(" ", 1) for line in result.stdout.splitlines())
 
     def calls(self, verb: str) -> int:
-        """Return how often apt-get ran with this subcommand."""
+        """Return how often apt-get really ran this subcommand on the system's own state."""
         lines = self.log.read_text().splitlines() if self.log.exists() else []
-        return sum(verb in line.split() and "-s" not in line.split() for line in lines)
+        return sum(verb in line.split() and "-y" in line.split() for line in lines)
 
     def _log_calls(self, monkeypatch: pytest.MonkeyPatch) -> None:
         real, stubs = shutil.which("apt-get"), self._folder / "bin"

@@ -1,4 +1,43 @@
-"""The ``system_package`` module: install, upgrade and remove packages with apt or dnf."""
+"""Installs, upgrades and removes packages with apt or dnf.
+
+Set one of `packages`, `src`, `remote_src` and `upgrade`, or only `autoremove`. Recommended
+packages are not installed, so list those that you need.
+
+```yaml
+- name: Player and tools
+  system_package: {packages: [mpv, git]}
+- name: No screen saver
+  system_package:
+    packages: [{name: xscreensaver, ensure: absent}]
+    purge: true
+    autoremove: true
+```
+
+## The diff
+
+The diff lists all that the package manager would do: dependencies that it installs or upgrades, and
+dependent, conflicting or unused packages that it removes. The task never removes a package that
+its diff did not list.
+
+A review approves the named packages and every removal. It does not bind the dependencies that are
+installed or upgraded, because an earlier task or a newer index can change those.
+
+If the package manager cannot plan yet, for example because an earlier task adds the source, a dry
+run lists only the named packages and warns.
+
+## The package index
+
+apt's index is updated before an installation if a source is new or edited, or if a package cannot
+be found. A source that apt cannot read causes a warning. `latest` and `upgrade` always update the
+index, and fail if a source cannot be read.
+
+A check downloads apt's index into a temporary folder, and dnf's into its cache.
+
+## After an interruption
+
+If a cancel or a power cut has interrupted dpkg, the next `system_package` task first completes that
+operation and prints a warning. An interrupted dnf transaction is not repaired.
+"""
 
 from __future__ import annotations
 
@@ -11,18 +50,21 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from preflight.events import Change, Diagnostic
+from preflight.errors import ModuleError
+from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import Applied, Diff, PosixModule
+from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.content import content_at, put_content
-from preflight.modules.support.package_files import identify
-from preflight.modules.support.package_managers import (
+from preflight.modules.support.packages.files import header_of, identify
+from preflight.modules.support.packages.scripts import (
     ERROR_PREFIXES,
+    Transaction,
     change_script,
     has_version,
+    plan_script,
     query_script,
     upgrades_script,
 )
@@ -35,7 +77,7 @@ from preflight.modules.support.params import (
     invalid,
     source_file,
 )
-from preflight.modules.support.script_output import expect, fields
+from preflight.modules.support.script_output import error_summary, expect, fields
 from preflight.project.settings import Duration, parse_duration
 
 # apt reads a trailing hyphen as "remove"; leading punctuation would be an option or a group.
@@ -46,29 +88,50 @@ _Name = Annotated[
         description="a package name",
     ),
 ]
+_CONFIGURATION = " (configuration)"
 _REPAIRED = "repaired an interrupted package operation"
 _PACKAGE_LINE = re.compile(r"^package=.(..)\|(.*)\|(.*)$", re.MULTILINE)
-_UPGRADE_LINE = re.compile(r"^upgrade=(.*)\|(.*)\|(.*)$", re.MULTILINE)
+_SUFFIXES = {"apt": "deb", "dnf": "rpm"}
 _UPLOADS = "/var/cache/preflight-packages"
 _VERSION_PUNCTUATION = frozenset(".+-:~^_")
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A package. ``version`` is exact and may be a downgrade."""
-
     name: _Name
+    """The package, not a pattern."""
     version: Scalar | None = None
+    """The exact version, which may be a downgrade."""
     ensure: Literal["present", "latest", "absent"] = "present"
+    """`latest` also upgrades it. A package that has left only its configuration is `absent`."""
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Named packages, a package file, or an upgrade of all packages."""
-
-    packages: Annotated[list[Package], Meta(min_length=1, description="a non-empty list")] = []
+    packages: Annotated[
+        list[_Name | Package], Meta(min_length=1, description="a non-empty list")
+    ] = []
+    """The packages. A name alone means `ensure: present`."""
     src: ControllerPath | None = None
+    """A .deb or .rpm file on the controller. It is installed with its dependencies unless exactly
+    its version is installed. A check sends only its header."""
     remote_src: Path_ | None = None
+    """The same for a file on the target."""
     upgrade: bool = False
+    """Upgrades all packages. apt adds new dependencies, but removes nothing and skips held
+    packages."""
+    purge: bool = False
+    """With apt, also deletes the configuration of every package that the task removes, and of
+    `absent` ones that were removed earlier. dnf always deletes unmodified configuration, and keeps
+    the rest."""
+    autoremove: bool = False
+    """Also removes the dependencies that nothing needs any more, except those listed in `packages`.
+    With dnf, the next run removes what an upgrade has left unused."""
     lock_timeout: Duration = "5m"
+    """How long to wait for another package manager's lock."""
+
+    @property
+    def entries(self) -> list[Package]:
+        """The packages, with each bare name expanded."""
+        return [Package(name=entry) if isinstance(entry, str) else entry for entry in self.packages]
 
 
 class PackageState(msgspec.Struct, frozen=True, kw_only=True):
@@ -77,16 +140,18 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     manager: str
     versions: dict[str, list[str]]  # of fully installed packages
     partial: set[str]  # the task's packages that are partly installed or partly removed
+    configured: set[str]  # the task's packages that have configuration files for purge to delete
     interrupted: bool  # dpkg was killed, and apt refuses to run
     broken: bool  # some package on the system is partly installed
     upgrades: dict[str, Change] = {}  # only queried for ``latest`` and ``upgrade``
+    plan: list[Change] = []  # all that the package manager would do; only if something is due
+    refreshed: bool = False  # the plan used a newer index than the system has
 
 
 class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
     """Manages packages, repairing an interrupted dpkg first."""
 
     def bind(self, args: Args) -> SystemPackageParams:
-        """Validate the params."""
         return bind_packages(args)
 
     async def load(self, args: Args, ctx: TaskContext) -> SystemPackageParams:
@@ -98,12 +163,10 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         return params
 
     async def inspect(self, params: SystemPackageParams, ctx: TaskContext) -> PackageState:
-        """Query the database and, if the task asks for upgrades, the repositories."""
-        return await _with_upgrades(params, await super().inspect(params, ctx), ctx, refresh=True)
+        return await _with_plan(params, await super().inspect(params, ctx), ctx)
 
     def title(self, params: SystemPackageParams) -> str:
-        """Return the package names."""
-        return ", ".join(package.name for package in params.packages) or "the system"
+        return ", ".join(package.name for package in params.entries) or "the system"
 
     def resources(self, _params: SystemPackageParams, _state: PackageState) -> list[Resource]:
         """Lock the whole package database."""
@@ -111,104 +174,179 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
 
     def inspect_script(self, params: SystemPackageParams, _ctx: TaskContext) -> str:
         """Return the script that queries the local database, without downloading anything."""
-        return query_script([package.name for package in params.packages])
+        return query_script([package.name for package in params.entries])
 
     def parse(self, _params: SystemPackageParams, result: ExecResult) -> PackageState:
-        """Parse the query's output."""
         expect(result, "system_package needs apt or dnf")
         versions: dict[str, list[str]] = {}
         partial: set[str] = set()
+        configured: set[str] = set()
+        values = fields(result.text)
         for status, version, name in _PACKAGE_LINE.findall(result.text):
+            if status != "n " and values.get("manager") == "apt":
+                configured.add(name)
             if status == "i ":
                 versions.setdefault(name, []).append(version)
             elif status not in ("n ", "c "):  # not installed, or only its configuration remains
                 partial.add(name)
-        values = fields(result.text)
         return PackageState(
             manager=values.get("manager", ""),
             versions=versions,
             partial=partial,
+            configured=configured,
             interrupted="interrupted" in values,
             broken="broken" in values,
         )
 
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
         """Compare the packages. A repair is listed only if no other change includes it."""
-        changes = [change for package in params.packages if (change := _compare(package, state))]
+        changes = [
+            change for package in params.entries for change in _compare(package, params, state)
+        ]
         if params.upgrade:
             changes = list(state.upgrades.values())
+        others = _side_effects(state.plan, changes)
+        for removal in (change for change in others if change.after is None):
+            changes.append(removal)
+            if params.purge and state.manager == "apt":
+                changes.append(_purge(removal.path))
         if (state.interrupted or (params.upgrade and state.broken)) and not changes:
             changes = [Change(path="dpkg (database)", before="interrupted", after="repaired")]
         if not changes and params.upgrade:
             return Diff(message="all packages are up to date")
+        if not changes and params.autoremove and not params.packages:
+            return Diff(message="no package is unused")
         if not changes:
             count = len(params.packages)
             return Diff(message=f"{count} package{'s' * (count != 1)} in the desired state")
-        names = ", ".join(change.path for change in changes)
-        return Diff(changes=changes, message=f"would change {names}")
+        return Diff(
+            changes=changes,
+            implied=[change for change in others if change.after is not None],
+            message=f"would change {', '.join(change.path for change in changes)}",
+            reusable=state.refreshed,  # saves a download; the change checks its removals again
+        )
+
+    def unmet(self, params: SystemPackageParams, state: PackageState) -> list[Change]:
+        """Return the remaining differences. Only the task's own packages are verified."""
+        return self.diff(params, replace(state, plan=[])).changes
 
     async def change(
-        self, params: SystemPackageParams, state: PackageState, _diff: Diff, ctx: TaskContext
+        self, params: SystemPackageParams, state: PackageState, diff: Diff, ctx: TaskContext
     ) -> Applied[PackageState]:
-        """Remove and then install. The package index is refreshed only if that is necessary."""
-        pending = [package for package in params.packages if _compare(package, state)]
-        repair = state.interrupted or state.broken
-        file = (params.remote_src or "") if pending else ""
-        if pending and params.src:
-            file = f"{_UPLOADS}/{pending[0].name}.{'deb' if state.manager == 'apt' else 'rpm'}"
+        """Commit the transaction. The package index is refreshed only if that is necessary."""
+        transaction, repair = _transaction(params, state), state.interrupted or state.broken
+        upgrade = [name for name in transaction.upgrade if name in state.upgrades]
+        transaction = replace(transaction, upgrade=upgrade)
+        if params.src and transaction.install:
+            file = f"{_UPLOADS}/{params.entries[0].name}.{_SUFFIXES[state.manager]}"
+            transaction = replace(transaction, file=file)
             await _upload(params.src, file, ctx)
+        removals = [change.path for change in state.plan if change.after is None]
+        unqualified = [name.partition(":")[0] for name in transaction.remove]
         script = change_script(
-            state.manager,
-            install=[
-                (package.name, _version(package))
-                for package in pending
-                if package.ensure != "absent"
-            ],
-            remove=[package.name for package in pending if package.ensure == "absent"],
-            lock_s=math.ceil(parse_duration(params.lock_timeout)),
+            transaction,
+            removable=[*removals, *transaction.remove, *unqualified],
             repair=repair,
-            upgrade=[package.name for package in pending if package.ensure == "latest"],
-            upgrade_all=params.upgrade,
-            file=file,
+            refresh=state.refreshed,
         )
-        if pending and params.src:
-            script = f"(\n{script}\n)\ncode=$?\nrm -f {shlex.quote(file)}\nexit $code"
+        if params.src and transaction.file:
+            script = f"(\n{script}\n)\ncode=$?\nrm -f {shlex.quote(transaction.file)}\nexit $code"
         new_state = await self.run_change(
             script, params, ctx, error=f"{state.manager} failed", prefer=ERROR_PREFIXES, stream=True
         )
-        if new_state is not None:
-            new_state = await _with_upgrades(params, new_state, ctx, refresh=False)
+        if new_state is not None and transaction.newest:
+            new_state = await _with_upgrades(params, new_state, ctx)
         summary: list[str] = []
         if repair:
             summary.append(_REPAIRED)
-            ctx.emit(
-                Diagnostic(
-                    target=ctx.target.name, task=ctx.task, level="warning", summary=_REPAIRED
-                )
-            )
+            ctx.warn(_REPAIRED)
         if params.upgrade and state.upgrades:
             summary.append(f"upgraded {', '.join(state.upgrades)}")
-        if pending:
-            summary.append(f"changed {', '.join(sorted(package.name for package in pending))}")
+        if names := sorted([*transaction.install, *transaction.remove, *upgrade]):
+            summary.append(f"changed {', '.join(names)}")
+        if others := [name for name in removals if name not in (*names, *unqualified)]:
+            summary.append(f"removed {', '.join(others)}")
         return Applied(state=new_state, message="; ".join(summary))
 
 
-async def _with_upgrades(
-    params: SystemPackageParams, state: PackageState, ctx: TaskContext, *, refresh: bool
+def _transaction(params: SystemPackageParams, state: PackageState) -> Transaction:
+    """Return the request for the packages that differ, or may have a newer version."""
+    due = [p for p in params.entries if _compare(p, params, replace(state, upgrades={}))]
+    satisfied = [p for p in params.entries if p not in due and p.ensure != "absent"]
+    upgrade = [package.name for package in satisfied if package.ensure == "latest"]
+    return Transaction(
+        manager=state.manager,
+        install={package.name: _version(package) for package in due if package.ensure != "absent"},
+        remove=[package.name for package in due if package.ensure == "absent"],
+        upgrade=upgrade,
+        keep={p.name: state.versions[p.name][0] for p in satisfied} if params.autoremove else {},
+        newest=params.upgrade or any(package.ensure == "latest" for package in params.entries),
+        upgrade_all=params.upgrade,
+        purge=params.purge,
+        autoremove=params.autoremove,
+        file=(params.remote_src or "") if due else "",
+        lock_s=math.ceil(parse_duration(params.lock_timeout)),
+    )
+
+
+async def _with_plan(
+    params: SystemPackageParams, state: PackageState, ctx: TaskContext
 ) -> PackageState:
-    latest = (package.name for package in params.packages if package.ensure == "latest")
-    names = [name for name in latest if name in state.versions]
-    if not (names or params.upgrade):
+    """Ask the package manager for newer versions, and for all that it would do."""
+    transaction = _transaction(params, state)
+    if transaction.is_empty:
         return state
-    result = await ctx.exec(upgrades_script(state.manager, names, refresh=refresh))
+    if params.src and transaction.install:
+        script = plan_script(transaction, header=f"package.{_SUFFIXES[state.manager]}")
+        result = await ctx.exec(script, stdin=await header_of(params.src, ctx))
+    else:
+        result = await ctx.exec(plan_script(transaction))
     if result.exit_code and params.upgrade and (state.interrupted or state.broken):
         return state  # apt may be unable to plan before the repair
     expect(result, "cannot check for upgrades", prefer=ERROR_PREFIXES)
-    upgrades = {
-        name: Change(path=name, before=old or None, after=new)
-        for name, old, new in sorted(_UPGRADE_LINE.findall(result.text))
-    }
-    return replace(state, upgrades=upgrades)
+    values = fields(result.text)
+    for source in re.findall(r"(?m)^unread_source=(.*)", result.text):
+        ctx.warn(f"the source {source} is ignored, as apt cannot read it: see apt-get update")
+    if "unplanned" in values and ctx.dry_run:
+        cause = error_summary(result, prefer=ERROR_PREFIXES)
+        ctx.warn(f"the diff may be incomplete, because {state.manager} cannot plan it yet: {cause}")
+    return replace(
+        state,
+        upgrades={change.path: change for change in _listed("upgrade", result)},
+        plan=_listed("plan", result),
+        refreshed="refreshed" in values,
+    )
+
+
+async def _with_upgrades(
+    params: SystemPackageParams, state: PackageState, ctx: TaskContext
+) -> PackageState:
+    """Look for the upgrades that a change has left, in the index that it used."""
+    result = await ctx.exec(upgrades_script(_transaction(params, state)))
+    expect(result, "cannot check for upgrades", prefer=ERROR_PREFIXES)
+    return replace(state, upgrades={change.path: change for change in _listed("upgrade", result)})
+
+
+def _listed(key: str, result: ExecResult) -> list[Change]:
+    if result.truncated:
+        raise ModuleError("the list of changes is too long: split the task")
+    rows = sorted(set(re.findall(rf"(?m)^{key}=(.*)\|(.*)\|(.*)$", result.text)))
+    return [Change(path=name, before=old or None, after=new or None) for name, old, new in rows]
+
+
+def _side_effects(plan: list[Change], requested: list[Change]) -> list[Change]:
+    """Return the planned changes that ``requested`` does not list."""
+    planned = {change.path for change in plan}
+    names = (change.path.removesuffix(_CONFIGURATION) for change in requested)
+    # apt leaves out the native architecture.
+    known = {name if name in planned else name.partition(":")[0] for name in names}
+    # An upgrade of the kernel can remove an old one of the same name.
+    replaced = {change.path for change in requested if change.after is not None}
+    return [
+        change
+        for change in plan
+        if change.path not in known or (change.after is None and change.path in replaced)
+    ]
 
 
 async def _upload(src: str, dest: str, ctx: TaskContext) -> None:
@@ -222,16 +360,16 @@ def bind_packages(args: Args) -> SystemPackageParams:
     """Validate the params, rejecting duplicate names and malformed versions."""
     params = bind(args, SystemPackageParams)
     modes = sum(map(bool, (params.packages, params.src, params.remote_src, params.upgrade)))
-    if not modes and "upgrade" not in args:
-        raise invalid("'packages' is missing: set it, or one of src, remote_src and upgrade")
+    if not modes and not args.keys() & {"upgrade", "autoremove"}:
+        raise invalid("'packages' is missing: set it, or src, remote_src, upgrade or autoremove")
     if modes > 1:
         raise invalid("set exactly one of packages, src, remote_src and upgrade")
     if params.remote_src and not params.remote_src.endswith((".deb", ".rpm")):
         raise invalid(
             "remote_src must end in .deb or .rpm, or it would be treated as a package name"
         )
-    names = [package.name for package in params.packages]
-    for package in params.packages:
+    names = [package.name for package in params.entries]
+    for package in params.entries:
         version = _version(package)
         if names.count(package.name) > 1:
             raise invalid(f"packages: {package.name} is listed twice")
@@ -250,22 +388,36 @@ def _version(package: Package) -> str:
     return "" if package.version is None else as_text(package.version)
 
 
-def _compare(package: Package, state: PackageState) -> Change | None:
-    installed, desired = state.versions.get(package.name, []), _version(package)
+def _compare(package: Package, params: SystemPackageParams, state: PackageState) -> list[Change]:
+    name, desired = package.name, _version(package)
+    installed = state.versions.get(name, [])
     before = ", ".join(installed) or None
     if package.ensure == "absent":
-        if not installed and package.name not in state.partial:
-            return None
-        return Change(path=package.name, before=before or "partly installed", after=None)
+        partly = "partly installed" if name in state.partial else None
+        changes = changed(name, before or partly, None)
+        return [*changes, _purge(name)] if params.purge and name in state.configured else changes
     if any(not desired or has_version(state.manager, version, desired) for version in installed):
-        return state.upgrades.get(package.name)
-    return Change(path=package.name, before=before, after=desired or "installed")
+        return [state.upgrades[name]] if name in state.upgrades else []
+    return [Change(path=name, before=before, after=desired or "installed")]
+
+
+def _purge(name: str) -> Change:
+    return Change(path=name + _CONFIGURATION, before="its files", after=None)
 
 
 BUILTIN = Builtin(
     SystemPackageParams,
     SystemPackageModule(),
-    Requirements(root=True, batchable=True),
+    Requirements(root=True),
     bind_packages,
     sources=("src",),
+    category="software",
+    ansible={"apt dnf yum package": "{packages: [mpv, git]}"},
+    param_hints={
+        "name": "write 'packages: [NAME, …]'",
+        "state": "write 'packages: [{name: NAME, ensure: absent}]'",
+        "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
+        "update_cache": "leave it out: the index is updated when that is necessary",
+        "cache_valid_time": "leave it out: the index is updated when that is necessary",
+    },
 )

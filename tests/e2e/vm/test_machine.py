@@ -44,6 +44,45 @@ async def test_home_lost_to_an_interruption_is_created(vm, bench):
     assert not (await bench.check("user", name="nobody")).needs_change
 
 
+async def test_lock_marker_and_hash_work_only_as_password_hash(vm, bench):
+    crypted = vm.run("openssl passwd -6 sesame")
+    for name, secret in (("locked", "!"), ("hashed", crypted)):
+        with pytest.raises(ModuleError, match="use password_hash"):
+            await bench.apply("user", name=name, password=secret)
+        await bench.apply("user", name=name, password_hash=secret)
+    assert vm.run("getent shadow locked hashed | cut -d: -f2").split() == ["!", crypted]
+
+
+def test_new_source_is_used_and_a_review_covers_dependents(vm, project):
+    vm.run("""
+        mkdir -p /srv/vendor /tmp/deb/DEBIAN; cd /srv/vendor
+        build() {
+          printf '%s\\n' "$@" 'Version: 3.0' 'Architecture: all' 'Maintainer: nobody' \\
+            'Description: test' >/tmp/deb/DEBIAN/control
+          dpkg-deb -Znone --build /tmp/deb . >/dev/null
+        }
+        build 'Package: lab-other'
+        build 'Package: lab-desktop' 'Depends: lab-other'
+        for deb in *.deb; do
+          dpkg-deb --field $deb
+          echo "Filename: ./$deb"; echo "Size: $(stat -c %s $deb)"
+          echo "SHA256: $(sha256sum <$deb | cut -d' ' -f1)"; echo
+        done >Packages
+    """)
+    source = "/etc/apt/sources.list.d/vendor.list"
+    vendor = {"file": {"dest": source, "content": "deb [trusted=yes] copy:/srv/vendor ./\n"}}
+    project.write(vendor, {"system_package": {"packages": ["lab-other"]}})
+    project.run("apply")
+    assert vm.run("dpkg-query -Wf '${Version}' lab-other") == "3.0"
+
+    project.write(package("lab-other", ensure="absent"))
+    project.run("check", "--save", "before.json")
+    vm.run(f"dpkg --install /srv/vendor/lab-desktop_3.0_all.deb; rm {source}")
+    assert "differs from the approved" in project.run("apply", "--reviewed", "before.json", code=3)
+    assert "lab-desktop" in project.run("check", "--save", "after.json")
+    assert "removed lab-desktop" in project.run("apply", "--reviewed", "after.json")
+
+
 def test_cancelled_installation_is_repaired_and_reported(vm, project):
     pause_in(vm, "preinst")
     project.write(package("lab-hello", version="1.0"))
@@ -57,7 +96,7 @@ def test_cancelled_installation_is_repaired_and_reported(vm, project):
     assert vm.run("dpkg --audit; cat /usr/share/lab-hello/version") == "1.0"
 
 
-def test_power_cut_keeps_a_finished_checkout_and_dpkg_is_repaired(vm, project):
+def test_power_cut_keeps_finished_changes_and_dpkg_is_repaired(vm, project):
     vm.run("""
         git init -q /srv/origin; cd /srv/origin; echo welcome >page; git add page
         git -c user.name=lab -c user.email=lab@example.org commit -qm page; sync
@@ -69,10 +108,22 @@ def test_power_cut_keeps_a_finished_checkout_and_dpkg_is_repaired(vm, project):
         "uses": "preflight/linux-git-sync",
         "with": {"repo": "/srv/origin", "dest": "/srv/show"},
     }
-    project.write(sync)
+    settings = (
+        {"hostname": {"name": "panel-7"}},
+        {"timezone": {"name": "Europe/Lisbon"}},
+        {"firewall_rule": {"name": "Web", "ports": 8080}},
+    )
+    vm.run("cp /etc/hosts /etc/hosts.before")
+    project.write(*settings, sync)
     project.run("apply")
     vm.cut_power()
     vm.wait_for(BOOTED)
+    assert vm.run("uname -n; readlink -f /etc/localtime").split() == [
+        "panel-7",
+        "/usr/share/zoneinfo/Europe/Lisbon",
+    ]
+    assert "--dport 8080" in vm.run("cat /etc/ufw/user.rules")
+    vm.run("mv /etc/hosts.before /etc/hosts; echo kiosk >/etc/hostname; hostname kiosk")
     assert vm.run("cd /srv/show; git fsck; cat page") == "welcome"
     # The task's own package is installed, but apt would refuse all further work.
     assert "repaired an interrupted package operation" in project.converge(sync, package("git"))
@@ -82,8 +133,13 @@ def test_power_cut_keeps_a_finished_checkout_and_dpkg_is_repaired(vm, project):
 def test_reboot_happens_once_and_the_run_continues(vm, project):
     boot_id = "cat /proc/sys/kernel/random/boot_id"
     before = vm.run(f"touch /run/reboot-required; {boot_id}")
-    project.write({"reboot": {"timeout": "10m"}}, {"file": {"dest": "/run/after", "content": "up"}})
-    project.run("apply")
+    setting = {"name": "Boot setting", "file": {"dest": "/etc/panel.conf", "content": "90"}}
+    restart = {"on_change": ["Boot setting"], "reboot": {"timeout": "10m"}}
+    project.write(setting, restart, {"file": {"dest": "/run/after", "content": "up"}})
+    with project.start("apply") as process:
+        outcome = process.end()
+    assert outcome.code == 0, outcome.out + outcome.err
+    assert "write condition: always" in outcome.out + outcome.err
     vm.wait_for(BOOTED)
     project.run("check", "--exit-code")
     assert vm.run(boot_id) != before

@@ -1,4 +1,4 @@
-"""The ``system_package`` module with the real apt and a private repository, and a stub dnf."""
+"""The ``system_package`` module with the real apt and a private repository, and a stub dnf5."""
 
 from __future__ import annotations
 
@@ -39,13 +39,63 @@ async def test_installs_packages_in_one_call(bench: Workbench, archive: DebArchi
     assert [line for _, line in bench.lines if "pfone" in line]
 
 
-async def test_check_costs_one_exec_and_fetches_nothing(
-    bench: Workbench, archive: DebArchive
+async def test_check_leaves_the_index_alone_and_costs_one_exec_if_nothing_is_due(
+    bench: Workbench, archive: DebArchive, tmp_path: Path
 ) -> None:
     archive.publish("pfone", "1.0")
-    result = await bench.check("system_package", packages=packages("pfone"))
-    assert (result.needs_change, bench.target.exec_count) == (True, 1)
+    assert (await bench.check("system_package", packages=["pfone"])).needs_change
+    assert not list(tmp_path.glob("**/lists/*_*"))
+    await bench.apply("system_package", packages=["pfone"])
+    archive.log.unlink()
+    bench.target.reset_counts()
+    result = await bench.check("system_package", packages=["pfone"])
+    assert (result.needs_change, bench.target.exec_count) == (False, 1)
     assert not archive.log.exists()
+
+
+@pytest.mark.parametrize("mtime", [0, None], ids=["old timestamp", "new timestamp"])
+async def test_new_source_is_used(bench, archive, mtime):
+    for name, version in (("pfone", "1.0"), ("pftwo", "2.0")):
+        archive.publish(name, version)
+    await bench.apply("system_package", packages=["pfone"])
+    archive.publish("pftwo", "3.0")
+    source = archive.move_to_source("pftwo", "3.0")
+    if mtime is not None:
+        os.utime(source, (mtime, mtime))
+    await bench.converge("system_package", packages=["pftwo"])
+    assert archive.states()["pftwo"] == "ii 3.0"
+
+
+async def test_unreadable_source_warns_but_does_not_stop_an_installation(bench, archive, tmp_path):
+    archive.publish("pfone", "1.0")
+    archive.publish("pfone", "2.0")
+    archive.move_to_source("pfone", "2.0")
+    (tmp_path / "archive/vendor/Packages").unlink()
+    await bench.converge("system_package", packages=["pfone"])
+    assert archive.states() == {"pfone": "ii 1.0"}
+    assert any("/vendor ./ is ignored" in line for _, line in bench.lines)
+
+
+async def test_purge_deletes_the_configuration_even_after_a_removal(bench, archive):
+    archive.publish("pfone", "1.0")
+    archive.publish("pftwo", "1.0")
+    archive.publish("pfapp", "1.0", Depends="pftwo")
+    await bench.apply("system_package", packages=["pfone", "pfapp"])
+    await bench.apply("system_package", packages=packages("pfone", ensure="absent"))
+    unwanted = packages("pfone", "pftwo", ensure="absent")
+    result = await bench.converge("system_package", packages=unwanted, purge=True)
+    assert [change.path for change in result.changes] == [
+        *("pfone (configuration)", "pftwo", "pftwo (configuration)"),
+        *("pfapp", "pfapp (configuration)"),
+    ]
+    assert not list(archive.content.glob("*.conf"))
+
+
+async def test_dry_run_warns_if_it_cannot_plan(bench, archive):
+    archive.publish("pfone", "1.0")
+    bench.ctx.dry_run = True
+    assert (await bench.check("system_package", packages=["pfnone"])).needs_change
+    assert any("cannot plan it yet: E: Unable to locate" in line for _, line in bench.lines)
 
 
 async def test_refreshes_the_index_only_when_needed(bench: Workbench, archive: DebArchive) -> None:
@@ -259,7 +309,7 @@ async def test_repairs_dpkg_after_a_cancel(bench, archive, script, name, ensure)
 
 # Mimics the argument parsing and error messages of dnf5 5.2. dnf 4 accepts the same arguments.
 _DNF = r"""#!/bin/sh
-echo "$*" >>'{folder}/calls'
+case $* in *--assumeno*) ;; *) echo "$*" >>'{folder}/calls' ;; esac
 cat >/dev/null
 for word; do
   shift
@@ -267,6 +317,7 @@ for word; do
     --)
       echo 'Unknown argument "--" for command "install". Add "--help" for more information' >&2
       exit 2 ;;
+    --assumeno) exit 0 ;;
     -*) ;;
     install|remove|downgrade) verb=$word ;;
     *) set -- "$@" "$word" ;;
@@ -330,7 +381,7 @@ def dnf(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def only_tools(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Restrict PATH to ``folder``, adding a few basic tools and a shortened ``sleep``."""
-    for tool in ("sh", "cat", "rm", "grep", "tee", "mktemp", "date"):
+    for tool in ("sh", "cat", "rm", "grep", "tee", "mktemp", "date", "awk", "sync"):
         (folder / tool).symlink_to(f"/bin/{tool}")
     (folder / "sleep").write_text("#!/bin/sh\nexec /bin/sleep 0.05\n", encoding="ascii")
     (folder / "sleep").chmod(0o755)
@@ -416,7 +467,8 @@ async def test_requires_apt_or_dnf(
     [
         ({}, "'packages' is missing"),
         ({"packages": []}, "must be a non-empty list"),
-        ({"packages": ["vim"]}, "packages/0"),
+        ({"packages": ["vim=1"]}, "packages/0 must be a package name"),
+        ({"packages": ["a", {"name": "a"}]}, "listed twice"),
         ({"packages": [{"name": "a-"}]}, "must be a package name"),
         ({"packages": [{"name": "-a"}]}, "must be a package name"),
         ({"packages": [{"name": "a b"}]}, "must be a package name"),

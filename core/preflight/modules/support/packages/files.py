@@ -14,6 +14,8 @@ from preflight.modules.support.script_output import NEED, error_summary, expect
 
 _DEB_MAGIC, _RPM_MAGIC = b"!<arch>\n", b"\xed\xab\xee\xdb"
 _AR_HEADER_BYTES, _RPM_LEAD_BYTES = 60, 96
+# apt plans with a .deb only if it has this member.
+_EMPTY_PAYLOAD = b"%-16s%-12d%-6d%-6d%-8d%-10d`\n" % (b"data.tar", 0, 0, 0, 644, 0)
 _MAX_HEADER_BYTES = 64 * 1024 * 1024
 # "dpkg-deb --field" would unpack the metadata to a temporary folder.
 _IDENTIFY = r"""
@@ -30,9 +32,7 @@ fi
 async def identify(file: str, ctx: TaskContext, *, on_controller: bool) -> tuple[str, str]:
     """Return the name and version of the package in ``file``."""
     if on_controller:
-        with source_file("src", file, ctx) as path:
-            header = await asyncio.to_thread(_read_header, path)
-        result = await ctx.exec(NEED + _IDENTIFY, stdin=header)
+        result = await ctx.exec(NEED + _IDENTIFY, stdin=await header_of(file, ctx))
     else:
         result = await ctx.exec(f"{NEED}({_IDENTIFY}) <{quote_path(file)}")
     error = f"cannot read {file} as a package for this target"
@@ -44,8 +44,13 @@ async def identify(file: str, ctx: TaskContext, *, on_controller: bool) -> tuple
     return name[1], version[1]
 
 
+async def header_of(src: str, ctx: TaskContext) -> bytes:
+    """Return the part of a package file on the controller that precedes its payload."""
+    with source_file("src", src, ctx) as path:
+        return await asyncio.to_thread(_read_header, path)
+
+
 def _read_header(path: Path) -> bytes:
-    """Return the part of a package file that precedes its payload."""
     try:
         with path.open("rb") as file:
             magic, end = file.read(len(_DEB_MAGIC)), 0
@@ -63,7 +68,7 @@ def _read_header(path: Path) -> bytes:
                     end = file.tell() + 16 * count + size
             if 0 < end <= _MAX_HEADER_BYTES:
                 file.seek(0)
-                return file.read(end)
+                return file.read(end) + (_EMPTY_PAYLOAD if magic == _DEB_MAGIC else b"")
     except (ValueError, struct.error):
         pass
     raise invalid(f"src {path} is not a .deb or .rpm file, or is damaged")

@@ -1,0 +1,1 @@
+"""The package managers behind the ``system_package`` module."""

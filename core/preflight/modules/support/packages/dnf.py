@@ -1,0 +1,115 @@
+"""The shell code that plans and makes changes with dnf; see ``scripts`` for its variables."""
+
+from __future__ import annotations
+
+# There is no "--" because dnf5 rejects it before 5.4.3; no package name starts with a hyphen.
+# dnf 4 waits for a lock forever unless exit_on_lock is set, and dnf5 5.4 ignores that option. A dnf
+# that /proc/locks lists as blocked has changed nothing yet, so "watch" can safely kill it.
+FUNCTIONS = r"""
+dnf() {
+  command dnf --setopt=exit_on_lock=True "$@" &
+  dnf_pid=$!
+  watch "$dnf_pid" >/dev/null 3>&1 &
+  watch_pid=$!
+  wait "$dnf_pid"
+  code=$?
+  kill "$watch_pid" 2>/dev/null
+  return "$code"
+}
+watch() {
+  sleep_pid=
+  trap 'kill $sleep_pid 2>/dev/null; exit 0' TERM
+  while kill -0 "$1" 2>/dev/null; do
+    sleep 1 2>/dev/null &
+    sleep_pid=$!
+    wait "$sleep_pid"
+    if lock_timed_out && grep -q -e "-> POSIX .* $1 " /proc/locks; then
+      echo "Error: another package manager has held its lock for $lock_s s" >&2
+      kill "$1"
+    fi
+  done
+}
+# Passes each step of the task to a command. Unused packages go first, while the plan still holds.
+steps() {
+  run=$1
+  shift
+  keep=
+  for name in $kept; do keep="$keep --exclude=$name"; done
+  [ -z "$removed" ] ||
+    "$run" $keep --setopt=clean_requirements_on_remove="${autoremove:-False}" remove $removed ||
+    return
+  [ -z "$autoremove" ] || "$run" $keep autoremove || return
+  [ "$#" -eq 0 ] || "$run" --setopt=install_weak_deps=False install $erasing "$@" || return
+  [ -z "$upgrade_all$upgraded" ] || "$run" --setopt=install_weak_deps=False upgrade $upgraded
+}
+# dnf shows a transaction only as a table, and fails when it is told not to proceed.
+simulate() {
+  dnf --assumeno "$@" >"$work/table" 2>"$work/errors" ||
+    grep -q '^Transaction Summary' "$work/table" || { cat "$work/errors" >&2; return 1; }
+  awk '
+    /^Transaction Summary/ { exit }
+    /^[^ ]/ { action = $1; next }
+    action !~ /^(Installing|Upgrading|Downgrading|Removing)/ { next }
+    $1 == "replacing" {
+      if (NF > 3) version = $4; else { version = $3; sub(/\.[^.]*$/, "", $2) }
+      if ($2 != name) print "remove", $2, version
+      next
+    }
+    /^ [^ ]/ { row = "" }
+    { row = row " " $0 }
+    split(row, cell) >= 3 {
+      name = cell[1]
+      kind = action ~ /^Removing/ ? "remove" : action ~ /^Installing/ ? "add" : "swap"
+      print kind, name, cell[3]
+    }
+  ' "$work/table" | while read -r action name version; do
+    version=${version#0:}
+    case $action in
+      remove) echo "plan=$name|$version|" ;;
+      add) echo "plan=$name||$version" ;;
+      swap) echo "plan=$name|$(installed_version "$name")|$version" ;;
+    esac
+  done
+}
+installed_version() { rpm -q --qf '%{EVR}\n' -- "$1" | tail -n 1; }
+"""
+
+INSPECT = r"""
+refresh() { command dnf -q --refresh makecache </dev/null >&2; }
+upgrades() {
+  list=$(command dnf -q repoquery --upgrades --latest-limit=1 --qf '%{name} %{evr}\n' "$@") ||
+    return 1
+  printf '%s\n' "$list" | while read -r name new; do
+    [ -z "$new" ] || echo "upgrade=$name|$(installed_version "$name")|$new"
+  done
+}
+preview() {
+  erasing=${removed:+--allowerasing}  # the removal may make room for a conflicting package
+  steps simulate "$@"
+}
+"""
+
+CHANGE = r"""
+commit() { simulate "$@" >"$work/plan" && approve && dnf -y "$@"; }
+step() { attempt commit "$@"; }
+erasing=
+steps step "$@" || exit "$code"
+for pinned in $downgrades; do
+  rpm -q -- "$pinned" >/dev/null 2>&1 || step downgrade "$pinned" || exit "$code"
+done
+exit 0
+"""
+
+
+def spec(name: str, version: str) -> str:
+    """Return the argument that selects one version of a package."""
+    return f"{name}-{version}"
+
+
+def has_version(installed: str, requested: str) -> bool:
+    """Return whether the versions match. The epoch, release and architecture may be left out."""
+    epoch, _, rest = installed.partition(":")
+    without_arch = rest.rpartition(".")[0]
+    forms = {rest, without_arch, without_arch.rpartition("-")[0]}
+    epoch_number = "0" if epoch == "(none)" else epoch
+    return requested in forms | {f"{epoch_number}:{form}" for form in forms}

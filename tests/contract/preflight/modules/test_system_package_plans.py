@@ -1,0 +1,96 @@
+"""The diff of ``system_package`` equals what the real apt and dnf then do."""
+
+import pytest
+
+from preflight.errors import ModuleError
+from tests.support.deb_archive import DebArchive, apt_skip_reason
+from tests.support.rpm_archive import RpmArchive
+
+pytestmark = pytest.mark.slow
+
+# dnf's table must not cut or wrap this name.
+APP = "pfapp-with-a-name-that-is-much-too-long-for-a-narrow-column-of-the-table"
+
+
+@pytest.fixture(params=[DebArchive, RpmArchive], ids=["apt", "dnf"])
+def archive(request, tmp_path, monkeypatch):
+    if apt_skip_reason():
+        pytest.skip(apt_skip_reason())
+    (tmp_path / "archive").mkdir()
+    return request.param(tmp_path / "archive", monkeypatch)
+
+
+def absent(name):
+    return {"name": name, "ensure": "absent"}
+
+
+def installed(archive):
+    return {name: state for name, state in archive.states().items() if state.startswith("ii")}
+
+
+async def apply_as_shown(bench, archive, **args):
+    """Assert that exactly the packages in the diff change. Return those that a review binds."""
+    before = installed(archive)
+    check = await bench.check("system_package", **args)
+    await bench.apply("system_package", **args)
+    after = installed(archive)
+    shown = {change.path: change.after is None for change in bench.ctx.visible_changes(check)}
+    assert shown == {name: name not in after for name, _ in before.items() ^ after.items()}
+    return [change.path for change in check.changes]
+
+
+async def test_dependencies_and_dependents(bench, archive):
+    archive.publish("pflib", "1.0")
+    archive.publish(APP, "1.0", Depends="pflib")
+    assert await apply_as_shown(bench, archive, packages=[APP]) == [APP]
+    assert await apply_as_shown(bench, archive, packages=[absent("pflib")]) == ["pflib", APP]
+
+
+async def test_upgrade_that_adds_and_replaces_packages(bench, archive):
+    archive.publish("pfold", "1.0")
+    archive.publish("pfone", "1.0")
+    await bench.apply("system_package", packages=["pfone", "pfold"])
+    conflict = {"Conflicts": "pfold"} if isinstance(archive, DebArchive) else {}
+    archive.publish("pfnew", "1.0", Replaces="pfold", **conflict)
+    archive.publish("pfone", "2.0", Depends="pfnew")
+    latest = [{"name": "pfone", "ensure": "latest"}]
+    assert await apply_as_shown(bench, archive, packages=latest) == ["pfone", "pfold"]
+
+
+async def test_autoremove_spares_listed_packages(bench, archive):
+    archive.publish("pflib", "1.0")
+    archive.publish("pftool", "1.0")
+    archive.publish("pfone", "1.0", Depends="pflib, pftool")
+    await bench.apply("system_package", packages=["pfone"])
+    args = {"packages": [absent("pfone"), "pftool"], "autoremove": True}
+    assert await apply_as_shown(bench, archive, **args) == ["pfone", "pflib"]
+    assert not (await bench.check("system_package", **args)).needs_change
+
+
+@pytest.mark.parametrize("args", [{}, {"upgrade": True}], ids=["alone", "with upgrade"])
+async def test_autoremove(bench, archive, args):
+    archive.publish("pflib", "1.0")
+    archive.publish("pfone", "1.0", Depends="pflib")
+    await bench.apply("system_package", packages=["pfone"])
+    await bench.apply("system_package", packages=[absent("pfone")])
+    assert await apply_as_shown(bench, archive, autoremove=True, **args) == ["pflib"]
+
+
+async def test_file_on_the_controller(bench, archive, tmp_path, monkeypatch):
+    monkeypatch.setattr("preflight.modules.system_package._UPLOADS", str(tmp_path / "uploads"))
+    archive.publish("pflib", "1.0")
+    archive.publish("pfone", "1.0", Depends="pflib")
+    [file] = (tmp_path / "archive/repository").rglob("pfone*")
+    assert await apply_as_shown(bench, archive, src=str(file)) == ["pfone"]
+
+
+async def test_never_removes_a_package_that_the_diff_did_not_list(bench, archive):
+    archive.publish("pflib", "1.0")
+    archive.publish("pfone", "1.0", Depends="pflib")
+    await bench.apply("system_package", packages=["pflib"])
+    check = await bench.check("system_package", packages=[absent("pflib")])
+    await bench.apply("system_package", packages=["pfone"])
+    bench.ctx.checked_state = check.state
+    with pytest.raises(ModuleError, match="the diff did not show the removal of pfone"):
+        await bench.apply("system_package", packages=[absent("pflib")])
+    assert installed(archive).keys() == {"pflib", "pfone"}
