@@ -17,7 +17,7 @@ packages are not installed, so list those that you need.
 
 The diff lists all that the package manager would do: dependencies that it installs or upgrades, and
 dependent, conflicting or unused packages that it removes. The task never removes a package that
-its diff did not list.
+its diff did not list, and it warns if one that it does not name has to go.
 
 A review approves the named packages and every removal. It does not bind the dependencies that are
 installed or upgraded, because an earlier task or a newer index can change those.
@@ -36,7 +36,7 @@ A check downloads apt's index into a temporary folder, and dnf's into its cache.
 ## After an interruption
 
 If a cancel or a power cut has interrupted dpkg, the next `system_package` task first completes that
-operation and prints a warning. An interrupted dnf transaction is not repaired.
+operation, even a removal, and prints a warning. An interrupted dnf transaction is not repaired.
 """
 
 from __future__ import annotations
@@ -89,6 +89,7 @@ _Name = Annotated[
     ),
 ]
 _CONFIGURATION = " (configuration)"
+_REPAIR = Change(path="dpkg (database)", before="interrupted", after="repaired")
 _REPAIRED = "repaired an interrupted package operation"
 _PACKAGE_LINE = re.compile(r"^package=.(..)\|(.*)\|(.*)$", re.MULTILINE)
 _SUFFIXES = {"apt": "deb", "dnf": "rpm"}
@@ -199,19 +200,17 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         )
 
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
-        """Compare the packages. A repair is listed only if no other change includes it."""
-        changes = [
-            change for package in params.entries for change in _compare(package, params, state)
-        ]
-        if params.upgrade:
-            changes = list(state.upgrades.values())
+        changes = _requested(params, state)
         others = _side_effects(state.plan, changes)
         for removal in (change for change in others if change.after is None):
             changes.append(removal)
             if params.purge and state.manager == "apt":
                 changes.append(_purge(removal.path))
+        implied = [change for change in others if change.after is not None]
         if (state.interrupted or (params.upgrade and state.broken)) and not changes:
-            changes = [Change(path="dpkg (database)", before="interrupted", after="repaired")]
+            changes = [_REPAIR]
+        elif state.interrupted or state.broken:
+            implied.append(_REPAIR)
         if not changes and params.upgrade:
             return Diff(message="all packages are up to date")
         if not changes and params.autoremove and not params.packages:
@@ -221,10 +220,19 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             return Diff(message=f"{count} package{'s' * (count != 1)} in the desired state")
         return Diff(
             changes=changes,
-            implied=[change for change in others if change.after is not None],
+            implied=implied,
             message=f"would change {', '.join(change.path for change in changes)}",
             reusable=state.refreshed,  # saves a download; the change checks its removals again
         )
+
+    def warnings(
+        self, params: SystemPackageParams, state: PackageState, _diff: Diff, _ctx: TaskContext
+    ) -> list[str]:
+        others = _side_effects(state.plan, _requested(params, state))
+        names = [change.path for change in others if change.after is None]
+        if not names or params.autoremove or params.upgrade:
+            return []
+        return [f"this also removes {', '.join(names)}: list as absent what is meant to go"]
 
     def unmet(self, params: SystemPackageParams, state: PackageState) -> list[Change]:
         """Return the remaining differences. Only the task's own packages are verified."""
@@ -267,6 +275,13 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         if others := [name for name in removals if name not in (*names, *unqualified)]:
             summary.append(f"removed {', '.join(others)}")
         return Applied(state=new_state, message="; ".join(summary))
+
+
+def _requested(params: SystemPackageParams, state: PackageState) -> list[Change]:
+    """Return the changes that the task itself asks for."""
+    if params.upgrade:
+        return list(state.upgrades.values())
+    return [change for package in params.entries for change in _compare(package, params, state)]
 
 
 def _transaction(params: SystemPackageParams, state: PackageState) -> Transaction:

@@ -89,7 +89,7 @@ def _omit_empty(data: object, info: inspect.Type) -> object:
                 for name, value in cast("dict[str, object]", data).items()
                 if not (value == "" and name in fields and _empty_means_unset(fields[name]))
             }
-    return cast("object", data)
+    return data
 
 
 def _options(info: inspect.Type) -> list[inspect.Type]:

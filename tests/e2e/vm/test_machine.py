@@ -80,7 +80,8 @@ def test_new_source_is_used_and_a_review_covers_dependents(vm, project):
     vm.run(f"dpkg --install /srv/vendor/lab-desktop_3.0_all.deb; rm {source}")
     assert "differs from the approved" in project.run("apply", "--reviewed", "before.json", code=3)
     assert "lab-desktop" in project.run("check", "--save", "after.json")
-    assert "removed lab-desktop" in project.run("apply", "--reviewed", "after.json")
+    assert "also removes lab-desktop" in project.run("apply", "--reviewed", "after.json")
+    assert vm.run("dpkg --get-selections | grep -E 'lab-(other|desktop)\\s+install' || true") == ""
 
 
 def test_cancelled_installation_is_repaired_and_reported(vm, project):

@@ -299,6 +299,8 @@ async def cancel_during(bench, archive, script):
 )
 async def test_repairs_dpkg_after_a_cancel(bench, archive, script, name, ensure):
     await cancel_during(bench, archive, script)
+    check = await bench.check("system_package", packages=packages(name, ensure=ensure))
+    assert "dpkg (database)" in [change.path for change in bench.ctx.visible_changes(check)]
     result = await bench.apply("system_package", packages=packages(name, ensure=ensure))
     assert result.message.startswith("repaired an interrupted package operation")
     states = archive.states()

@@ -44,6 +44,7 @@ async def test_dependencies_and_dependents(bench, archive):
     archive.publish(APP, "1.0", Depends="pflib")
     assert await apply_as_shown(bench, archive, packages=[APP]) == [APP]
     assert await apply_as_shown(bench, archive, packages=[absent("pflib")]) == ["pflib", APP]
+    assert any(f"this also removes {APP}:" in line for _, line in bench.lines)
 
 
 async def test_upgrade_that_adds_and_replaces_packages(bench, archive):
