@@ -1,26 +1,32 @@
 """Mask secrets in text, including their quoted and encoded forms.
 
 Short fragments of every form, the anchors, are searched for in one pass. The text is compared with
-a whole form only where one of its anchors matches.
+a whole form only where one of its anchors matches. An anchor leads to a bounded number of
+comparisons, so the time stays linear however repetitive the secrets are.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Hashable, Iterable, Iterator, Sequence
+from operator import itemgetter
 
+from preflight.events.masking.anchors import (
+    ANCHOR_CHARS,
+    BLOCK_CHARS,
+    FRAGMENT_CHARS,
+    Anchors,
+    replace_surrogates,
+)
 from preflight.events.masking.forms import MIN_SECRET_CHARS, secret_forms
 from preflight.events.masking.search import Search, compile_search
 
 MASK = "******"
 
-_ANCHOR_CHARS = 8
-"""The shortest fragment of a secret that is masked at the start or end of a line."""
-
 _ELLIPSIS = "…"  # marks truncated text
-_ANCHOR_SPACING = 32  # any fragment of twice this length is masked, wherever it occurs
 _CONTEXT_CHARS = 200  # context kept while a secret continues into the next chunk
 _MAX_TRUNCATED_CHARS = 200  # how far before an ellipsis a truncated secret is searched for
+_WINDOW_CHARS = 64 * 1024  # searched at a time, since every position may match
 
 _Spans = list[tuple[int, int]]
 
@@ -36,13 +42,14 @@ class Secrets:
     def __init__(self, secrets: Iterable[str] = ()) -> None:
         self._known: set[str] = set()
         self._forms: set[str] = set()
-        self._anchors: dict[str, list[tuple[str, int]]] = {}  # anchor -> (form, offset in the form)
+        self._anchors = Anchors()
         self._anchor_list: list[str] = []  # indexed like the search's patterns
         self._search: Search | None = None
-        self._forms_by_start: dict[str, list[str]] = {}  # forms by their first four characters
+        self._sorted_forms: list[str] = []
         self._prefixes: set[str] = set()  # prefixes of the forms, one to seven characters long
         self._prefix_ends: set[str] = set()  # the last four characters of each prefix
         self._multiline: set[str] = set()  # forms whose lines are masked separately
+        self._lines: set[str] = set()  # those lines, and the other forms of such secrets
         for secret in secrets:
             self.add(secret)
 
@@ -54,24 +61,18 @@ class Secrets:
         if len(secret) < MIN_SECRET_CHARS or secret in self._known:
             return
         self._known.add(secret)
-        for form in secret_forms(secret) - self._forms:
+        for form in sorted(secret_forms(secret) - self._forms):
             self._forms.add(form)
             if "\n" in secret and ("\n" in form or "\\n" in form):
                 self._multiline.add(form)
-            self._forms_by_start.setdefault(form[:MIN_SECRET_CHARS], []).append(form)
-            longest = min(_ANCHOR_CHARS, len(form)) - 1
+            elif "\n" in secret.strip():
+                self._lines.add(form)
+            longest = min(ANCHOR_CHARS, len(form)) - 1
             if form[:longest] not in self._prefixes:  # otherwise its prefixes are already known
                 prefixes = [form[:size] for size in range(1, longest + 1)]
                 self._prefixes.update(prefixes)
                 self._prefix_ends.update(prefix[-MIN_SECRET_CHARS:] for prefix in prefixes)
-            offsets = {
-                0,
-                max(0, len(form) - _ANCHOR_CHARS),
-                *range(_ANCHOR_SPACING, len(form) - _ANCHOR_SPACING, _ANCHOR_SPACING),
-            }
-            for offset in offsets:
-                anchor = _replace_surrogates(form[offset : offset + _ANCHOR_CHARS])
-                self._anchors.setdefault(anchor, []).append((form, offset))
+            self._anchors.add(form, may_be_cut=form not in self._multiline)
         self._search = None
 
     def mask(self, text: str) -> str:
@@ -127,28 +128,29 @@ class Secrets:
             for start, text in zip(starts, texts, strict=True)
         ]
         continues = any(first < len(shown) <= last for first, last in spans)
-        return masked, shown[-(_CONTEXT_CHARS if continues else _ANCHOR_CHARS) :]
+        return masked, shown[-(_CONTEXT_CHARS if continues else ANCHOR_CHARS) :]
 
     def trailing_prefix_length(self, text: str, minimum: int = 1) -> int:
         """Return the length of the secret prefix that ends ``text``, or 0 if below ``minimum``.
 
         Prefixes longer than seven characters are found by their anchor instead.
         """
-        end = text[1 - _ANCHOR_CHARS :]
+        end = text[1 - ANCHOR_CHARS :]
         for start in range(len(end) - minimum + 1):
             if end[start:] in self._prefixes:
                 return len(end) - start
         return 0
 
-    def _find_anchors(self, text: str) -> list[tuple[int, int, int]]:
+    def _find_anchors(self, text: str, base: int) -> list[tuple[int, int, int]]:
+        """Return the anchors in the window at ``base``, with offsets relative to it."""
         search = self._search or self._compile()
-        try:
-            return search.find_matches_as_indexes(text, overlapping=True)
-        except UnicodeEncodeError:  # a lone surrogate
-            return search.find_matches_as_indexes(_replace_surrogates(text), overlapping=True)
+        window = replace_surrogates(text[base : base + _WINDOW_CHARS + ANCHOR_CHARS])
+        return search.find_matches_as_indexes(window, overlapping=True)
 
     def _compile(self) -> Search:
-        self._anchor_list = list(self._anchors)
+        self._anchor_list = list(self._anchors.places)
+        self._anchors.sort()
+        self._sorted_forms = sorted(self._forms)
         self._search = compile_search(self._anchor_list)
         return self._search
 
@@ -156,23 +158,37 @@ class Secrets:
         """Return the spans to mask. ``bounds`` are the offsets of line boundaries."""
         spans: _Spans = []
         compared: dict[tuple[str, int], int] = {}  # (form, alignment) -> end of the comparison
-        covered = 0
-        for index, start, end in self._find_anchors(text):
-            if end <= covered:
-                continue
-            for form, offset in self._anchors[self._anchor_list[index]]:
-                first = start - offset
-                if compared.get((form, first), -1) < start:
-                    short = end - start == len(form)  # the anchor is the whole form
-                    left, right = (
-                        (start, end) if short else _matching_range(text, start, form, offset)
-                    )
-                    compared[form, first] = right
-                    ends = () if form in self._multiline else bounds
-                    spans += _spans_to_mask(left, right, form, first, ends)
-                    # after a partial match, another form may match more
-                    if right - left == len(form):
-                        covered = max(covered, right)
+        ambiguous: list[int] = []  # blocks with too many places to compare
+        inside = range(0)  # of a long match; near its edges, another place may match more
+        whole_end = 0
+        for base in range(0, len(text), _WINDOW_CHARS):
+            is_covered = base in inside and base + _WINDOW_CHARS in inside
+            for index, start, end in () if is_covered else self._find_anchors(text, base):
+                start += base
+                if start in inside:
+                    continue
+                places, is_ambiguous = self._anchors.find(self._anchor_list[index], text, start)
+                for form, offset in places:
+                    first = start - offset
+                    is_new = compared.get((form, first), -1) < start
+                    if is_new and _may_match(text, start, form, offset, bounds):
+                        left, right = _matching_range(text, start, form, offset)
+                        compared[form, first] = right
+                        ends = () if form in self._multiline else bounds
+                        spans += _spans_to_mask(left, right, form, first, ends)
+                        if right - left > 2 * FRAGMENT_CHARS:
+                            head = inside.start if left < inside.stop else left + FRAGMENT_CHARS
+                            inside = range(head, max(inside.stop, right - FRAGMENT_CHARS))
+                        if right - left == len(form) and form not in self._lines:
+                            whole_end = max(whole_end, right)
+                            del ambiguous[bisect_left(ambiguous, left) :]
+                if is_ambiguous and base + end > whole_end:
+                    ambiguous.append(start)
+        # Mask all that the comparisons could have added.
+        spans += [
+            (max(0, start - BLOCK_CHARS), min(len(text), start + FRAGMENT_CHARS))
+            for start in ambiguous
+        ]
         if _ELLIPSIS in text:
             spans += self._before_ellipses(text)
         return _merge_spans(spans)
@@ -182,11 +198,26 @@ class Secrets:
         end = text.find(_ELLIPSIS)
         while end >= 0:
             for start in range(max(0, end - _MAX_TRUNCATED_CHARS), end - MIN_SECRET_CHARS + 1):
-                forms = self._forms_by_start.get(text[start : start + MIN_SECRET_CHARS], ())
-                if any(form.startswith(text[start:end]) for form in forms):
+                if text[start : start + MIN_SECRET_CHARS] not in self._prefixes:
+                    continue
+                at = bisect_left(self._sorted_forms, prefix := text[start:end])
+                if any(form.startswith(prefix) for form in self._sorted_forms[at : at + 1]):
                     yield start, end
                     break
             end = text.find(_ELLIPSIS, end + 1)
+
+
+def _may_match(text: str, start: int, form: str, offset: int, bounds: Sequence[int]) -> bool:
+    """Return whether the anchor at ``start`` is part of enough text to be worth a comparison."""
+    if 0 < offset < len(form) - BLOCK_CHARS:
+        return text.startswith(form[offset : offset + BLOCK_CHARS], start)
+    if not offset:  # the form's beginning, up to the end of a line
+        size = min(len(form), ANCHOR_CHARS)
+        size = bounds[bisect_left(bounds, start + size)] - start
+        return text.startswith(form[: min(size, FRAGMENT_CHARS)], start)
+    end = start + ANCHOR_CHARS  # its end, from the beginning of a line
+    size = end - bounds[bisect_right(bounds, start) - 1]
+    return text.endswith(form[-min(size, FRAGMENT_CHARS) :], 0, end)
 
 
 def _matching_range(text: str, start: int, form: str, offset: int) -> tuple[int, int]:
@@ -217,24 +248,19 @@ def _spans_to_mask(
 ) -> Iterator[tuple[int, int]]:
     """Yield a match if it is complete, long, or cut by a line boundary."""
     last = first + len(form)
-    if (left, right) == (first, last) or right - left >= 2 * _ANCHOR_SPACING:
+    if (left, right) == (first, last) or right - left >= FRAGMENT_CHARS:
         yield left, right
         return
     if not bounds:
         return
     if left == first:  # its beginning, at the end of a line
         end = bounds[bisect_right(bounds, right) - 1]
-        if end - left >= _ANCHOR_CHARS:
+        if end - left >= ANCHOR_CHARS:
             yield left, end
     if right == last:  # its end, at the beginning of a line
         begin = bounds[bisect_left(bounds, left)]
-        if right - begin >= _ANCHOR_CHARS:
+        if right - begin >= ANCHOR_CHARS:
             yield begin, right
-
-
-def _replace_surrogates(text: str) -> str:
-    """Replace lone surrogates, which the search rejects, without changing the length."""
-    return text.encode("utf-8", "replace").decode()
 
 
 def _merge_spans(spans: _Spans) -> _Spans:
@@ -250,10 +276,10 @@ def _merge_spans(spans: _Spans) -> _Spans:
 def _mask_spans(text: str, spans: _Spans, start: int, end: int) -> str:
     """Return ``text[start:end]`` with every overlapping span masked."""
     pieces: list[str] = []
-    for first, last in spans:
-        if first < end and last > start:
-            pieces += [text[start : max(start, first)], MASK]
-            start = min(last, end)
+    ends = bisect_right(spans, start, key=itemgetter(1)), bisect_left(spans, end, key=itemgetter(0))
+    for first, last in spans[slice(*ends)]:
+        pieces += [text[start : max(start, first)], MASK]
+        start = min(last, end)
     return "".join([*pieces, text[start:end]])
 
 
@@ -281,7 +307,7 @@ class StreamMasker:
         before = tails.get(stream, "")
         whole = before + "".join(texts)
         if not after and self._secrets.is_clean(whole, ended):
-            tails[stream] = whole[-_ANCHOR_CHARS:]
+            tails[stream] = whole[-ANCHOR_CHARS:]
             return texts
         masked, tails[stream] = self._secrets.mask_chunk(before, texts, after, ended)
         return masked

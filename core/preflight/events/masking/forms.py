@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 import string
 from base64 import b64encode
 from collections.abc import Iterator
 from urllib.parse import quote, quote_plus
+
+from preflight.events.escaping import escape_controls
 
 MIN_SECRET_CHARS = 4
 """The minimum length to mask. Shorter strings would match ordinary text."""
@@ -17,6 +18,16 @@ _LARGE_SECRET_CHARS = 16 * 1024  # longer secrets are files, and get only a few 
 _MIN_LINE_CHARS = 12  # shorter lines of such a file would match ordinary text
 _MIN_CASE_VARIANT_CHARS = 8  # the password "Kiosk" must not mask the account "kiosk"
 _MIN_BASE64_CHARS = 8  # shorter base64 fragments could be part of any word
+_MAX_NESTED_CHARS = 1024  # longer secrets would have too many forms
+# The characters that a URL keeps: in a value, in a path, in requests, and in our downloads.
+_SAFE_IN_URLS = ("", "/", "!#$%&'()*+,/:;=?@[]", string.punctuation.replace("\\", ""))
+_XML_QUOTES = (
+    ('"', "'"),
+    ("&quot;", "'"),
+    ("&quot;", "&apos;"),
+    ("&quot;", "&#x27;"),
+    ("&#34;", "&#39;"),
+)
 
 
 def secret_forms(secret: str) -> set[str]:
@@ -25,8 +36,16 @@ def secret_forms(secret: str) -> set[str]:
         parts = {line.strip() for line in secret.splitlines()}
         parts = {part for part in parts if len(part) >= _MIN_LINE_CHARS}
         encoded = _base64_fragments(secret.encode("utf-8", "surrogatepass"))
-        return {secret, json.dumps(secret)[1:-1], *encoded, *parts}
-    forms = {secret, *_encodings(secret)}
+        return {
+            secret,
+            json.dumps(secret)[1:-1],
+            repr(secret)[1:-1],
+            _in_sh_quotes(secret),
+            *encoded,
+            *parts,
+        }
+    nested = len(secret) <= _MAX_NESTED_CHARS
+    forms = {secret, *_encodings(secret, nested=nested)}
     if len(secret) >= _MIN_CASE_VARIANT_CHARS:
         forms |= {secret.upper(), secret.lower()}
     lines = [line.strip() for line in secret.removeprefix("\ufeff").splitlines()]
@@ -34,49 +53,65 @@ def secret_forms(secret: str) -> set[str]:
         # PEM markers such as -----BEGIN are not secret, and appear in other keys too.
         for line in lines:
             if len(line) >= MIN_SECRET_CHARS and not line.startswith("-----"):
-                forms |= {line, *_encodings(line)}
+                forms |= {line, *_encodings(line, nested=nested)}
     return {form for form in forms if len(form) >= MIN_SECRET_CHARS}
 
 
-def _encodings(text: str) -> Iterator[str]:
-    quoted = set(_quoted(text))
+def _encodings(text: str, *, nested: bool) -> Iterator[str]:
+    quoted = {text, *_quoted(text), *_in_urls(text), *_rewritten(text)}
     yield from quoted
-    for inner in {text, *quoted}:  # a script that quotes it may be encoded as a whole
+    for inner in quoted:  # a script that quotes it may be quoted or encoded as a whole
+        if nested:
+            yield from _quoted(inner)
         yield from _base64_fragments(inner.encode("utf-8", "surrogatepass"))
-        yield from _base64_fragments(
-            inner.encode("utf-16-le", "surrogatepass")
-        )  # for -EncodedCommand
+        yield from _base64_fragments(inner.encode("utf-16-le", "surrogatepass"))  # -EncodedCommand
 
 
 def _quoted(text: str) -> Iterator[str]:
-    """Yield ``text`` as JSON, Python, URLs, XML and shells escape it, without outer quotes."""
+    """Yield ``text`` as it appears inside a string of JSON, Python, XML or a shell."""
     import html  # imported late: it loads a large table, and most runs have no secrets
 
-    as_json = json.dumps(text)[1:-1]
-    yield as_json
-    yield json.dumps(as_json)[1:-1]
-    yield json.dumps(text, ensure_ascii=False)[1:-1]
-    for special in ("[<>&]", "[<>&']"):  # escaped by Go, and by Jinja and Windows PowerShell
-        for form in (as_json, json.dumps(text, ensure_ascii=False)[1:-1]):
-            yield re.sub(special, lambda match: f"\\u{ord(match[0]):04x}", form)
-    yield repr(text)[1:-1]
-    yield repr(text.encode("utf-8", "surrogatepass"))[2:-1]
-    yield html.escape(text).replace("&#x27;", "&apos;")
-    yield html.escape(text)
-    yield html.escape(text, quote=False)
-    try:
-        as_download = quote(text, safe=string.punctuation.replace("\\", ""))
-        for url in (quote(text, safe=""), quote(text), quote_plus(text), as_download):
-            yield url
-            yield re.sub("%..", lambda match: match.group().lower(), url)
-    except UnicodeEncodeError:
-        pass  # a lone surrogate has no form in a URL
-    yield shlex.quote(text).removeprefix("'").removesuffix("'")
+    for as_json in (json.dumps(text)[1:-1], json.dumps(text, ensure_ascii=False)[1:-1]):
+        yield as_json
+        for special in ("[<>&]", "[<>&']"):  # escaped by Go, and by Jinja and Windows PowerShell
+            yield re.sub(special, lambda match: f"\\u{ord(match[0]):04x}", as_json)
+    for other in ("", '"'):  # a double quote in the same string makes Python escape single ones
+        for literal in (repr(text + other), ascii(text + other)):
+            yield literal[1 : -1 - len(other)]
+        yield repr((text + other).encode("utf-8", "surrogatepass"))[2 : -1 - len(other)]
+    yield escape_controls(text)
+    in_xml = html.escape(text, quote=False)
+    for double, single in _XML_QUOTES:
+        yield in_xml.replace('"', double).replace("'", single)
+    yield _in_sh_quotes(text)
     yield text.replace("'", "'\\''")
-    yield re.sub(r"([^\w@%+=:,./-])", r"\\\1", text)
     yield re.sub("(['\u2018-\u201b])", r"\1\1", text)  # PowerShell also doubles curly quotes
     yield re.sub(r'([`"$])', r"`\1", text)
+    yield re.sub(r'(\\*)"', r'\1\1\\"', text)  # a Windows command line
+
+
+def _in_sh_quotes(text: str) -> str:
+    return text.replace("'", "'\"'\"'")
+
+
+def _in_urls(text: str) -> Iterator[str]:
+    """Yield ``text`` as a whole URL or as one part of it."""
+    data = text.encode("utf-8", "surrogatepass")
+    for url in (quote_plus(data), *(quote(data, safe) for safe in _SAFE_IN_URLS)):
+        yield url
+        yield re.sub("%[0-9A-F]{2}", lambda match: match[0].lower(), url)
+
+
+def _rewritten(text: str) -> Iterator[str]:
+    """Yield what shells, patterns and summaries make of ``text``."""
+    yield re.sub(r"([^\w@%+=:,./-])", r"\\\1", text)
     yield re.sub(r"""["'\\]""", "", text)  # a shell strips these from an unquoted argument
+    yield re.escape(text)
+    if "\n" not in text:  # otherwise each line is masked
+        yield " ".join(text.split())
+    yield text.replace("%", "\\%")  # in a crontab
+    yield text.replace("\\", "/")
+    yield text.replace("/", "\\")
 
 
 def _base64_fragments(data: bytes) -> Iterator[str]:

@@ -5,15 +5,27 @@ from __future__ import annotations
 import base64
 import html
 import json
+import os
+import random
+import re
 import shlex
+import string
 import subprocess
+from itertools import product
+from unittest.mock import Mock
 from urllib.parse import quote, quote_plus, urlencode
+from xml.sax import saxutils
 
+import markupsafe
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from requests.utils import requote_uri
 
+from preflight.events import masking
+from preflight.events.escaping import escape_controls
 from preflight.events.masking import MASK, Secrets
+from preflight.project.templating.filters import FILTERS
 
 CANARY = 'c4n\'ry "$HOME" \\ pä/ss+w=rd; 秘密'
 KEY = "-----BEGIN KEY-----\nAAAAbbbbCCCCdddd\n  EEEEffffGGGG+/hh\n-----END KEY-----\n"
@@ -168,3 +180,80 @@ def test_curly_quotes_are_doubled_for_powershell_and_masked() -> None:
 )
 def test_go_powershell_bytes_and_xml_escapes_are_masked(form):
     assert secrets("pä&s'word\n").mask(f"({form})") == f"({MASK})"
+
+
+_OWN_ESCAPES = {
+    "sh": shlex.quote,
+    "PowerShell": lambda text: FILTERS["quote"](text, "powershell"),
+    "command line": lambda text: subprocess.list2cmdline([text]),
+    "repr": repr,
+    "ascii": ascii,
+    "JSON": json.dumps,
+    "XML": saxutils.escape,
+    "HTML": html.escape,
+    "controls": escape_controls,
+}
+_FIRST_ESCAPES = {
+    **_OWN_ESCAPES,
+    "download": lambda text: quote(text, safe=string.punctuation.replace("\\", "")),
+    "requests": requote_uri,
+    "Jinja": lambda text: str(markupsafe.escape(text)),
+    "pattern": re.escape,
+    "summary": lambda text: " ".join(text.split()),
+}
+
+
+def test_secret_is_masked_after_any_two_of_our_escapes() -> None:
+    rng = random.Random(1)
+    for _ in range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 10))):
+        odd = "".join(rng.choices(string.punctuation.replace("%", "") + "  \t\x1bä秘’", k=12))
+        known = secrets(f"HEAD{odd}TAIL")
+        for (first, inner), (second, outer) in product(
+            _FIRST_ESCAPES.items(), _OWN_ESCAPES.items()
+        ):
+            around = rng.choice(["", " ", "'", '"', "' \""])
+            once = inner(f"x{around}HEAD{odd}TAIL{around}y")
+            for masked in (known.mask(once), known.mask(outer(once))):
+                assert "HEAD" not in masked, (first, second, odd)
+                assert "TAIL" not in masked, (first, second, odd)
+
+
+def _repetitive(rng: random.Random, size: int) -> str:
+    rows = (f"INSERT INTO accounts VALUES ('kiosk', {number});\n" for number in range(size // 40))
+    mostly_equal = "".join(rng.choices("ab", [60, 1], k=size))
+    two_letters = "".join(rng.choices("ab", k=size))
+    return rng.choice(
+        ["a" * size, "abcdefg" * (size // 7), "".join(rows), mostly_equal, two_letters]
+    )
+
+
+def test_every_long_fragment_of_a_repetitive_secret_is_masked() -> None:
+    rng = random.Random(1)
+    for _ in range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 10))):
+        secret = _repetitive(rng, 20_000)
+        known = secrets(secret)
+        assert known.mask(f"<{secret}>") == f"<{MASK}>"
+        for _ in range(20):
+            start = rng.randrange(len(secret) - 200)
+            fragment = secret[start : start + rng.randrange(64, 200)]
+            assert set(known.mask(f"#{fragment}#")) <= set("#*"), fragment
+
+
+def test_secrets_with_a_common_beginning_and_end_are_masked() -> None:
+    values = [
+        f"{prefix}{number}-password" for number in range(40) for prefix in ("a" * 9, "b" * 40)
+    ]
+    known = secrets(*values)
+    assert [value for value in values if set(known.mask(f"#{value}#")) - set("#*")] == []
+    assert known.mask("#aaaaaaaaa-password#") == "#aaaaaaaaa-password#"
+
+
+@pytest.mark.parametrize("unit", ["a", "abcdefg", "0123456789abcdef\n"])
+def test_comparisons_do_not_grow_with_a_repetitive_secret(unit: str, monkeypatch) -> None:
+    compare = Mock(wraps=masking._may_match)
+    monkeypatch.setattr(masking, "_may_match", compare)
+    secret = unit * (200_000 // len(unit))
+    known = secrets(secret)
+    assert known.mask(secret[:79] + "…") == MASK + "…"
+    assert known.mask(secret[1:70_000]) == MASK
+    assert compare.call_count < 5000
