@@ -34,7 +34,8 @@ _log = logging.getLogger(__name__)
 def dispatch(argv: list[str], prog: str) -> int:
     """Parse ``argv``, run the command, and return its exit code."""
     args = parse(argv, prog)
-    from preflight.events import debug_log  # --help does not need this import
+    from preflight.events import debug_log  # --help does not need these imports
+    from preflight.events.escaping import escape_controls
 
     debug_log.configure(debug=args.debug)
     # The arguments are not logged: they may contain secrets that are not known yet.
@@ -59,7 +60,8 @@ def dispatch(argv: list[str], prog: str) -> int:
         _report([Problem(str(exc.strerror), file=str(exc.filename or ""))], args)
         return EXIT_USAGE
     except Exception as exc:  # anything else is a bug
-        sys.stderr.write(debug_log.mask(traceback.format_exc()))
+        for line in debug_log.mask(traceback.format_exc()).rstrip().split("\n"):
+            sys.stderr.write(f"{escape_controls(line)}\n")
         message = (
             f"internal error: {type(exc).__name__}: {exc}; please report it with the traceback"
         )

@@ -21,7 +21,7 @@ from preflight_tui.command.shared.flags import add_output_flags, add_targets_arg
 from preflight_tui.command.shared.printing import print_error, print_json
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -85,9 +85,10 @@ def _confirm(hosts: Sequence[Host]) -> bool:
         raise ConfigError("--modules needs confirmation, but stdin is not a terminal: add --yes")
     print_error(
         f"On {plain(', '.join(host.name for host in hosts))}, this creates and removes resources "
-        "named pfdoctor-*:\nfiles, an account and a service; on Windows also a registry key, a "
-        "variable,\na scheduled task, a firewall rule and a power plan."
+        "named pfdoctor-*:"
     )
+    print_error("files, an account and a service; on Windows also a registry key, a variable,")
+    print_error("a scheduled task, a firewall rule and a power plan.")
     print("Continue? [y/N] ", end="", file=sys.stderr, flush=True)
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 
@@ -101,9 +102,9 @@ def _describe_transport(host: Host) -> str:
 def _print_result(result: StepResult) -> None:
     status = "FAILED" if result.status == "failed" else result.status
     elapsed = "" if result.status == "skipped" else f"{result.elapsed_ms / 1000:.2f} s"
-    print(f"  {status:9} {result.step:21} {elapsed:>8}  {plain(result.detail)}".rstrip())
+    print(f"  {status:9} {result.step:21} {elapsed:>8}  {one_line(result.detail)}".rstrip())
     if result.remedy:
-        print(f"{'':12}{result.remedy}")
+        print(f"{'':12}{one_line(result.remedy)}")
     sys.stdout.flush()
 
 

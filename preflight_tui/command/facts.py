@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from argparse import ArgumentParser, Namespace
 from collections.abc import Callable
 from pathlib import Path
@@ -22,10 +21,10 @@ from preflight_tui.command.shared.flags import (
     add_targets_argument,
     duration,
 )
-from preflight_tui.command.shared.printing import print_json
+from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -60,9 +59,10 @@ def run(args: Namespace) -> int:
     elif facts:
         # PyYAML's type stubs are incomplete.
         dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
-        print(dump(facts, sort_keys=False, allow_unicode=True).rstrip())
+        for line in dump(facts, sort_keys=False, allow_unicode=True).rstrip().split("\n"):
+            print_line(line)
     for name, exc in failed:
-        print(f"{name}: {plain(exc.message)}", file=sys.stderr)
+        print_error(f"{name}: {one_line(exc.message)}")
     return 1 if failed else 0
 
 

@@ -10,7 +10,7 @@ from typing import Any, NoReturn, Protocol, cast
 
 from preflight.errors import EXIT_USAGE
 from preflight.project.parsing.suggest import did_you_mean
-from preflight_tui.command.registry import COMMANDS, ROOT, Command, resolve_command
+from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES
 from preflight_tui.views.wording import join_truncated
 
@@ -67,7 +67,9 @@ class Parser(ArgumentParser):
 
     def error(self, message: str) -> NoReturn:
         """Print the message and exit with code 2."""
-        self.exit(EXIT_USAGE, f"{self.prog}: {message} (see {self.prog} --help)\n")
+        from preflight.events.escaping import escape_controls  # --help does not need this import
+
+        self.exit(EXIT_USAGE, f"{self.prog}: {escape_controls(message)} (see {self.prog} --help)\n")
 
 
 def parse(argv: list[str], prog: str) -> Namespace:
@@ -134,7 +136,7 @@ def build_parser(command: Command, name: str) -> Parser:
     description = f"{command.summary[0].upper()}{command.summary[1:]}."
     parser = Parser(name, description)
     if command.subcommands:
-        _list_subcommands(parser, command.subcommands)
+        _list_subcommands(parser, GROUPS if command is ROOT else {"commands": command.subcommands})
         return parser
     _import_command(command).add_arguments(parser)
     if "--output" in parser.options and "--verbose" not in parser.options:
@@ -158,12 +160,15 @@ def _accept_legacy_output_flags(parser: Parser) -> None:
         parser.add_argument("--max-fail-lines", type=int, default=SUPPRESS, help=SUPPRESS)
 
 
-def _list_subcommands(parser: Parser, subcommands: Mapping[str, Command]) -> None:
-    """Add a list of subcommands to a parser's help."""
-    width = max(map(len, subcommands))
-    lines = [f"  {name:<{width}}  {command.summary}" for name, command in subcommands.items()]
+def _list_subcommands(parser: Parser, groups: Mapping[str, Mapping[str, Command]]) -> None:
+    """Add the subcommands to a parser's help, under the heading of their group."""
+    width = max(len(name) for commands in groups.values() for name in commands)
+    lines = [f"{parser.description}"]
+    for heading, commands in groups.items():
+        lines += ["", f"{heading}:"]
+        lines += [f"  {name:<{width}}  {command.summary}" for name, command in commands.items()]
     parser.usage = f"{parser.prog} COMMAND ..."
-    parser.description = "\n".join([f"{parser.description}\n\ncommands:", *lines])
+    parser.description = "\n".join(lines)
     parser.epilog = f"{parser.prog} COMMAND --help lists a command's options."
     parser.formatter_class = RawDescriptionHelpFormatter
 

@@ -40,7 +40,7 @@ def run(args: Namespace) -> int:
         )
     for lines, targets in targets_by_lines.items():
         for line in (*targets, *lines):
-            print(line)
+            print(plain(line))
     return 0
 
 

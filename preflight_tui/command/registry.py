@@ -48,35 +48,49 @@ _STATE = {
     "diff": Command("compare a playbook with what was last applied", "state.diff"),
 }
 _BUNDLE = {"show": Command("show a bundle's contents and target", "bundle.show")}
-COMMANDS = {
-    "apply": Command("run a playbook: check every task and change what differs", "apply"),
-    "check": Command("dry run of a playbook: check every task, change nothing", "check"),
-    "demo": Command("run the built-in playbook on this machine", "demo"),
-    "init": Command("create a small working project", "init"),
-    "status": Command("show the last known state of targets, without contacting any", "status"),
-    "retry": Command("run the tasks that a past run did not complete", "retry"),
-    "validate": Command("find errors in playbooks without contacting any target", "validate"),
-    "plan": Command("show the ordered tasks of each target, without contacting any", "plan"),
-    "stage": Command("write an offline bundle for each target", "stage"),
-    "bundle": Command("inspect bundles", subcommands=_BUNDLE),
-    "facts": Command("gather and show facts about targets", "facts"),
-    "exec": Command("run one command on targets", "exec"),
-    "screenshot": Command("capture the screens of targets", "screenshot"),
-    "wake": Command("switch targets on with Wake-on-LAN", "wake"),
-    "doctor": Command("diagnose a target's connection and prerequisites", "doctor"),
-    "action": Command("inspect and fetch actions (reusable task lists)", subcommands=_ACTION),
-    "inventory": Command("inspect the targets in preflight.yml", subcommands=_INVENTORY),
-    "secret": Command("manage encrypted passwords and keys", subcommands=_SECRET),
-    "state": Command("inspect what was last applied", subcommands=_STATE),
-    "runs": Command("list past runs, newest first", "runs"),
-    "replay": Command("show a past run again", "replay"),
-    "attach": Command("open the console on a run in progress", "attach"),
-    "plugin": Command("inspect, create and test plugins", subcommands=_PLUGIN),
-    "schema": Command("print a JSON Schema for editors", "schema"),
-    "help": Command("search the manual", "help"),
-    "completion": Command("print a shell completion script", "completion"),
+GROUPS = {
+    "get started": {
+        "init": Command("create a small working project", "init"),
+        "demo": Command("run the built-in playbook on this machine", "demo"),
+        "help": Command("search the manual", "help"),
+    },
+    "run playbooks": {
+        "validate": Command("find errors in playbooks without contacting any target", "validate"),
+        "plan": Command("show the ordered tasks of each target, without contacting any", "plan"),
+        "check": Command("dry run of a playbook: check every task, change nothing", "check"),
+        "apply": Command("run a playbook: check every task and change what differs", "apply"),
+        "retry": Command("run the tasks that a past run did not complete", "retry"),
+    },
+    "follow runs": {
+        "runs": Command("list past runs, newest first", "runs"),
+        "attach": Command("open the console on a run in progress", "attach"),
+        "replay": Command("show a past run again", "replay"),
+        "status": Command("show the last known state of targets, without contacting any", "status"),
+        "state": Command("inspect what was last applied", subcommands=_STATE),
+    },
+    "work with targets": {
+        "inventory": Command("inspect the targets in preflight.yml", subcommands=_INVENTORY),
+        "facts": Command("gather and show facts about targets", "facts"),
+        "doctor": Command("diagnose a target's connection and prerequisites", "doctor"),
+        "exec": Command("run one command on targets", "exec"),
+        "screenshot": Command("capture the screens of targets", "screenshot"),
+        "wake": Command("switch targets on with Wake-on-LAN", "wake"),
+    },
+    "work offline": {
+        "stage": Command("write an offline bundle for each target", "stage"),
+        "bundle": Command("inspect bundles", subcommands=_BUNDLE),
+    },
+    "manage the project": {
+        "secret": Command("manage encrypted passwords and keys", subcommands=_SECRET),
+        "action": Command("inspect and fetch actions (reusable task lists)", subcommands=_ACTION),
+        "plugin": Command("inspect, create and test plugins", subcommands=_PLUGIN),
+        "schema": Command("print a JSON Schema for editors", "schema"),
+        "completion": Command("print a shell completion script", "completion"),
+    },
 }
-"""All commands, in the order of ``--help``. Module names are relative to this package."""
+"""The commands by purpose, in the order of ``--help``. Modules are relative to this package."""
+
+COMMANDS = {name: command for group in GROUPS.values() for name, command in group.items()}
 
 ROOT = Command("bring machines into a desired state", subcommands=COMMANDS)
 

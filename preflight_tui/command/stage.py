@@ -31,7 +31,7 @@ from preflight.secrets.hosts import resolve_credentials
 from preflight.system.locks import file_lock
 from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json
+from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
 
 _DEFAULT_OUTPUT = Path("dist/bundles")
@@ -83,9 +83,9 @@ def run(args: Namespace) -> int:
     def print_path(name: str) -> None:
         if args.output != "json":
             try:
-                print(os.path.relpath(output / name))
+                print_line(os.path.relpath(output / name))
             except ValueError:  # on another Windows drive
-                print(str(output / name))
+                print_line(str(output / name))
 
     interrupt_on_termination()  # unwind on SIGTERM too, which removes partial files
     with TemporaryDirectory(prefix="preflight-stage-") as scratch, _locked_output(output):

@@ -14,8 +14,7 @@ from preflight.project.root import CONFIG_NAME, project_folder
 from preflight_tui.command.shared.error_output import annotation
 from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json
-from preflight_tui.views.sanitize import plain
+from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.views.wording import pluralize
 
 
@@ -59,7 +58,7 @@ def _validate_action(args: Namespace, name: str, project: Path) -> dict[str, obj
     """Validate an action's structure. Its inputs are validated where it is used."""
     action = read_action(name, project)
     if args.output != "json":
-        print(f"{args.playbook}: ok; tasks {len(action.tasks)}")
+        print_line(f"{args.playbook}: ok; tasks {len(action.tasks)}")
     return {"action": name, "tasks": len(action.tasks), "description": action.description}
 
 
@@ -97,7 +96,7 @@ def _report(result: str, warnings: list[Problem], args: Namespace) -> None:
     if args.output == "json":
         return
     for warning in warnings:
-        print_error(plain(str(warning)))
+        print_error(str(warning))
         if args.output == "github":
             print(annotation(warning, "warning"))
-    print(plain(f"{result}; {pluralize(len(warnings), 'warning')}" if warnings else result))
+    print_line(f"{result}; {pluralize(len(warnings), 'warning')}" if warnings else result)

@@ -60,7 +60,7 @@ def main(argv: list[str] | None = None) -> int:
             has_next_run=follows,
             partly_retried=app.partly_retried_run(),
         ):
-            print(line)  # noqa: T201  # the UI has closed
+            print(plain(line))  # noqa: T201  # the UI has closed
         if follows:  # this can take a while on a slow machine
             print("starting the next run; its console will open shortly")  # noqa: T201
     if args.result_fd >= 0:

@@ -52,7 +52,7 @@ from preflight_tui.views.clock import parse_timestamp, time_of_day
 from preflight_tui.views.detail import ORDERS, Order, cell_title, task_diff
 from preflight_tui.views.header import window_title
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain_output
 from preflight_tui.views.states import in_ascii
 from preflight_tui.views.store import Changes, Store
 
@@ -152,7 +152,7 @@ class ConsoleApp(BaseApp, Console):
         self.run_worker(self._tick_loop(), name="tick", exit_on_error=True)
         self.start_input()
         if self.note:
-            lines: list[Parts] = [[(plain(line), "")] for line in self.note.splitlines()]
+            lines: list[Parts] = [[(plain_output(line), "")] for line in self.note.splitlines()]
             self.call_later(self.push_screen, TextDialog("The retry did not start", lines))
 
     async def _tick_loop(self) -> None:

@@ -22,6 +22,7 @@ from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.textual_adapter import AppAdapter
 from preflight_tui.console.theme import THEMES, start_theme
+from preflight_tui.views.sanitize import plain_lines
 from preflight_tui.views.states import ascii_symbols, in_ascii
 
 _EXIT_TIMEOUT_S = 2.0  # force the exit this long after a termination signal
@@ -126,7 +127,8 @@ class BaseApp(AppAdapter):
         if severity != "information":
             self._warned_until = self.monotonic() + (timeout or self.NOTIFICATION_TIMEOUT)
         self._has_toast = True
-        super().notify(message, title=title, severity=severity, timeout=timeout, markup=False)
+        text = "\n".join(plain_lines(message))
+        super().notify(text, title=title, severity=severity, timeout=timeout, markup=False)
 
     def _dismiss_toasts(self) -> None:
         """Dismiss the toasts, which the next key could make outdated."""

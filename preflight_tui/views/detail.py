@@ -14,7 +14,7 @@ from preflight_tui.views.grid import Cell, Row
 from preflight_tui.views.outline import enclosing_actions
 from preflight_tui.views.parts import Part, Parts, label
 from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
 from preflight_tui.views.wording import join_truncated
@@ -200,8 +200,8 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         lines.append(label("reason", [(waiting_for, "")]))
     if state is State.LOST and not cell.status:
         lines.append(label("reason", [(state_reason(store, number, column), "error")]))
-    lines += [label("reason", [(plain(line), "")]) for line in cell.message.splitlines()[:2]]
-    lines += [label("error", [(plain(line), "error")]) for line in cell.error.splitlines()[:3]]
+    lines += [label("reason", [(line, "")]) for line in plain_lines(cell.message)[:2]]
+    lines += [label("error", [(line, "error")]) for line in plain_lines(cell.error)[:3]]
     changes = cell.changes if cell.status == "changed" else []  # otherwise only planned
     for change in changes[:3]:
         lines.append(label("change", [(plain(change.path), "changed")]))
@@ -293,7 +293,7 @@ def state_reason(store: Store, number: int, column: int) -> str:
     cell = store.grid.details.get((number, column))
     if state is State.LOST and not (cell and cell.status):
         return "engine exited mid-task: it may still be running"
-    if cell is not None and (message := plain(cell.error or cell.message or cell.reason)):
+    if cell is not None and (message := one_line(cell.error or cell.message or cell.reason)):
         return message
     return row.message if state is State.SKIPPED else ""
 

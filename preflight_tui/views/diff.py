@@ -8,7 +8,7 @@ from difflib import unified_diff
 
 from preflight.events import Change
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain, plain_output
 
 _STYLES = {"+": "ok", "-": "error", "@": "checking"}
 # Control characters, zero-width and bidirectional marks, the BOM, and trailing whitespace.
@@ -31,10 +31,9 @@ def diff_lines(changes: Sequence[Change]) -> list[Parts]:
             3 if is_whole_text else 2 :
         ]:
             style = _STYLES.get(text[:1], "")
-            displayed = (
-                visible(text.removesuffix(_NO_NEWLINE)) if style in ("ok", "error") else text
-            )
-            lines.append([(plain(displayed) or " ", style)])
+            line = text.removesuffix(_NO_NEWLINE)
+            line = visible(line) if style in ("ok", "error") else line.removesuffix("\r")
+            lines.append([(plain_output("\t".join(map(plain, line.split("\t")))) or " ", style)])
             if text.endswith(_NO_NEWLINE):
                 lines.append([("\\ No newline at end of file", "muted")])
         lines.append([])

@@ -18,6 +18,7 @@ from preflight.events import (
 )
 from preflight.plan.review import VERSION, Review
 from preflight_tui.views.outline import enclosing_actions
+from preflight_tui.views.sanitize import plain
 
 
 class Difference(msgspec.Struct, kw_only=True):
@@ -67,7 +68,7 @@ class Differences:
         ):
             self.failed_checks.setdefault("the check did not finish", []).append(event.target)
         elif isinstance(event, TaskFinished) and event.status == "failed":
-            reason = f"{self._qualified_name(event)}: {event.error}"
+            reason = f"{plain(self._qualified_name(event))}: {event.error}"
             self.failed_checks.setdefault(reason, []).append(event.target)
         elif isinstance(event, TaskFinished):
             changes = self._items.pop((event.target, event.task), []) or event.changes

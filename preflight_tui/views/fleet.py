@@ -12,7 +12,7 @@ from preflight.events.masking.names import is_sensitive_name
 from preflight_tui.views.cells import padded
 from preflight_tui.views.clock import parse_timestamp
 from preflight_tui.views.parts import Item, Part, Parts, label
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.search import Term, parse_query
 from preflight_tui.views.wording import pluralize
 
@@ -158,7 +158,9 @@ def summary_lines(status: TargetStatus, now: float) -> list[Parts]:
     if status.reachable:
         contact = [(f"reached {_ago(sighting.seen_at, now)}", "")]
     elif sighting.checked_at:
-        contact = [(f"failed {_ago(sighting.checked_at, now)}: {plain(sighting.error)}", "error")]
+        contact = [
+            (f"failed {_ago(sighting.checked_at, now)}: {one_line(sighting.error)}", "error")
+        ]
     lines = [label("contact", contact)]
     if status.last_result is not None:
         lines.append(label("last run", _result_line(status, status.last_result, now)))
@@ -181,7 +183,7 @@ def _result_line(status: TargetStatus, result: Result, now: float) -> Parts:
     return [
         ("running", "applying") if result.run_id == status.active_run else _outcome(result),
         (f" {_ago(result.at, now)} · {plain(result.playbook)} · ", "muted"),
-        (plain(result.message) or changed, ""),
+        (one_line(result.message) or changed, ""),
     ]
 
 

@@ -27,7 +27,7 @@ from preflight.events import (
     Violation,
 )
 from preflight_tui.views.clock import parse_timestamp
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.states import NEEDS_ATTENTION, OPEN, RUNNING, State
 
 _FINAL_STATES: dict[Status, State] = {
@@ -244,7 +244,7 @@ class Grid:
     def target_unreachable(self, event: TargetUnreachableEvent) -> None:
         """Mark a target as unreachable."""
         number = self.row_of(event.target)
-        self.rows[number].status, self.rows[number].reason = "unreachable", plain(event.reason)
+        self.rows[number].status, self.rows[number].reason = "unreachable", one_line(event.reason)
         if (first := self.cells[number].find(State.PENDING)) >= 0:
             self.set_state(number, first, State.UNREACHABLE)
         self._skip_pending(number)
@@ -268,7 +268,7 @@ class Grid:
         number = self.row_of(event.target)
         row = self.rows[number]
         row.status, row.elapsed_ms = event.status, event.elapsed_ms
-        row.message = plain(event.message)
+        row.message = one_line(event.message)
         row.reason = row.reason or row.message or plain(event.reason)
         self._skip_pending(number)
         self.dirty.add(number)
@@ -304,7 +304,7 @@ class Grid:
         self._set_name(number, column, event.name)
         cell = self.detail(number, column)
         cell.status, cell.reason = event.status, event.reason
-        cell.message, cell.error = plain(event.message), event.error
+        cell.message, cell.error = one_line(event.message), event.error
         cell.elapsed_ms, cell.changes = event.elapsed_ms, event.changes
         state = _FINAL_STATES[event.status]
         if state is State.CHANGED and self.run is not None and self.run.mode == "check":

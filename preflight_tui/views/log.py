@@ -38,6 +38,7 @@ from preflight_tui.views.cancels import survivors_text
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.grid import Row
+from preflight_tui.views.sanitize import one_line, plain, plain_lines
 
 CACHED_EVENTS = 128
 """The number of decoded events that a reader caches: several screens' worth."""
@@ -70,15 +71,23 @@ def count_rows(event: AnyEvent) -> int:
 def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
     """Convert an event to output lines."""
     ts = event.ts
+    if isinstance(event, TaskOutput):
+        return [LogRow(ts, line.stream, line.text) for line in event.lines]
+    if isinstance(event, PluginStderr):
+        return [LogRow(ts, "stderr", line) for line in event.lines]
+    rows = [row._replace(text=plain(row.text)) for row in _message_rows(event, dry_run)]
+    if isinstance(event, PluginFailed):
+        rows += [LogRow(ts, "plugin", line) for line in event.stderr_tail]
+    return rows
+
+
+def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
+    ts = event.ts
     match event:
-        case TaskOutput():
-            return [LogRow(ts, line.stream, line.text) for line in event.lines]
         case TaskStarted():
             return [LogRow(ts, event.phase, event.name)]
         case TaskFinished():
             return [LogRow(ts, "result", line) for line in _result_lines(event, dry_run)]
-        case PluginStderr():
-            return [LogRow(ts, "stderr", line) for line in event.lines]
         case CancelRequested() | CancelSent() | PluginCancelReceived() | TargetOpCancelled():
             return [LogRow(ts, "cancel", _cancel_text(event))]
         case CancelFinished():
@@ -86,7 +95,8 @@ def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
             return [LogRow(ts, "cancel", f"{event.outcome.replace('_', ' ')} in {duration}")]
         case ItemFinished():
             status = status_word(event.status, dry_run=dry_run)
-            fields = (status, event.label or f"item {event.index}", event.message, event.error)
+            label = event.label or f"item {event.index}"
+            fields = (status, label, one_line(event.message), one_line(event.error))
             return [LogRow(ts, "item", "  ".join(field for field in fields if field))]
         case TargetStarted():
             return [LogRow(ts, "target", f"{event.transport} {event.address}".strip())]
@@ -97,7 +107,7 @@ def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
         case TargetWaiting():
             return [LogRow(ts, "target", f"offline, waiting: {event.reason}")]
         case TargetUnreachableEvent():
-            return [LogRow(ts, "result", f"unreachable: {event.reason}")]
+            return [LogRow(ts, "result", f"unreachable: {one_line(event.reason)}")]
         case PlanRefused():
             return [
                 LogRow(ts, "result", f"refused: {violation.task}: {violation.message}")
@@ -109,8 +119,7 @@ def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
         case PluginSpawned():
             return [LogRow(ts, "plugin", f"{event.plugin} started, pid {event.pid}")]
         case PluginFailed():
-            lines = [f"{event.plugin} failed: {event.error}", *event.stderr_tail]
-            return [LogRow(ts, "plugin", line) for line in lines]
+            return [LogRow(ts, "plugin", f"{event.plugin} failed: {one_line(event.error)}")]
         case PluginWarning():
             return [LogRow(ts, "plugin", f"{event.plugin}: {event.kind}: {event.detail}")]
         case PluginStopped():
@@ -119,7 +128,7 @@ def log_rows(event: AnyEvent, *, dry_run: bool = False) -> list[LogRow]:
             return []  # the task's output has the same line
         case Diagnostic():
             kind = "warn" if event.level == "warning" else event.level
-            lines = [event.summary, *event.detail.splitlines()]
+            lines = [event.summary, *plain_lines(event.detail)]
             return [LogRow(ts, kind, line) for line in lines]
         case _:
             return []
@@ -130,7 +139,7 @@ def _result_lines(event: TaskFinished, dry_run: bool) -> list[str]:
     reason = f" ({event.reason})" if event.reason not in ("", event.status) else ""
     lines = [f"{status_word(event.status, dry_run=dry_run)}{reason}{duration}"]
     for text in (event.message, event.error):
-        lines += text.splitlines()
+        lines += plain_lines(text)
     if event.status == "changed":  # otherwise only planned
         lines += [f"change {change.path}" for change in event.changes]
     return lines
@@ -356,5 +365,5 @@ class StreamReader(LogReader):
             names = aligned(["", *(row.name for row in self._targets)], _MAX_NAME_WIDTH)
             targets = ["", *(row.target for row in self._targets)]
             self._names = dict(zip(targets, names, strict=True))
-        prefix = f"{_CYAN}{self._names.get(event.target, event.target)}{_DEFAULT_COLOUR}  "
+        prefix = f"{_CYAN}{self._names.get(event.target) or plain(event.target)}{_DEFAULT_COLOUR}  "
         return [row._replace(text=prefix + row.text) for row in super().rows_of(event)]

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences
 from preflight_tui.views.parts import text_of
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.warnings import RunWarning
 from preflight_tui.views.wording import join_truncated, pluralize
 
@@ -29,7 +29,7 @@ def markdown(
 ) -> str:
     """Render the failed checks, warnings and changes. Entries beyond ``limit`` are only counted."""
     parts = [
-        f"\n**not checked** on {_target_list(names)}: {escape(reason)}\n"
+        f"\n**not checked** on {_target_list(names)}: {escape(one_line(reason))}\n"
         for reason, names in differences.failed_checks.items()
     ]
     changes = ["\n".join(_group_lines(group)) + "\n" for group in differences.groups()]
@@ -68,14 +68,14 @@ def _target_list(names: Sequence[str]) -> str:
 
 def _warning_text(warning: RunWarning) -> str:
     targets = f" on {_target_list(list(warning.targets))}" if warning.targets else ""
-    text = ": ".join(filter(None, [warning.task_name, warning.text, warning.detail]))
+    text = ": ".join(filter(None, [warning.task_name, warning.text, one_line(warning.detail)]))
     return f"\n**warning**{targets}: {escape(text)}\n"
 
 
 def _group_lines(group: Difference) -> Iterator[str]:
     yield f"\n**{escape(group.name)}** on {_target_list(sorted(group.targets))}\n"
     if group.has_no_diff:
-        yield f"no preview available: {escape(group.message)}"
+        yield f"no preview available: {escape(one_line(group.message))}"
     else:
         text = "\n".join(text_of(parts) for parts in diff_lines(group.changes))
         lines = text.rstrip().split("\n")

@@ -20,7 +20,7 @@ from preflight.events import (
     RunStarted,
     TargetStarted,
 )
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain, plain_output
 
 MAX_STDERR_LINES = 200
 """The number of stderr lines kept per process. The record has all of them."""
@@ -166,7 +166,7 @@ class Plugins:
     def stderr(self, event: PluginStderr) -> None:
         """Record a process's stderr lines."""
         instance = self.get(event.plugin, event.target)
-        instance.stderr.extend(plain(line) for line in event.lines)
+        instance.stderr.extend(plain_output(line) for line in event.lines)
         instance.stderr_count += len(event.lines)
 
     def warning(self, event: PluginWarning) -> None:
@@ -180,7 +180,7 @@ class Plugins:
         """Record that a plugin failed to initialize."""
         instance = self.get(event.plugin, event.target)
         instance.state = "failed"
-        instance.reason, instance.error = plain(event.reason), plain(event.error)
+        instance.reason, instance.error = plain(event.reason), one_line(event.error)
         instance.path = plain(event.path) or instance.path
         self._add_stderr_tail(instance, event.stderr_tail)
         instance.history.append(HistoryEntry(event.ts, f"failed: {instance.error}"))
@@ -207,7 +207,7 @@ class Plugins:
 
     def _add_stderr_tail(self, instance: Instance, lines: list[str]) -> None:
         if not instance.stderr:
-            instance.stderr.extend(plain(line) for line in lines)
+            instance.stderr.extend(plain_output(line) for line in lines)
             instance.stderr_count += len(lines)
 
 

@@ -10,7 +10,7 @@ from preflight_tui.views.cells import abbreviate, cell_width, fit_width
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences
 from preflight_tui.views.parts import LazyLines, Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.wording import join_truncated
 
 _MAX_NAME_WIDTH = 32  # cells
@@ -60,7 +60,7 @@ def detail(entry: Entry, only: str = "") -> list[Parts]:
     groups = [difference for difference in entry.groups if not only or only in difference.targets]
     for group in groups[:_MAX_DIFFS]:
         if group.has_no_diff:
-            lines += [[("no preview available", "muted")], [(plain(group.message), "")]]
+            lines += [[("no preview available", "muted")], [(one_line(group.message), "")]]
         else:
             lines += diff_lines(group.changes)
         lines += [[]] if lines and lines[-1] else []
@@ -98,7 +98,7 @@ def failed_check_lines(differences: Differences, width: int) -> list[Parts]:
         [_name_or_count(names) for names in differences.failed_checks.values()], width * 3 // 10
     )
     return [
-        [(f"not checked on {name}: ", "error"), (plain(reason), "")]
+        [(f"not checked on {name}: ", "error"), (one_line(reason), "")]
         for name, reason in zip(labels, differences.failed_checks, strict=True)
     ]
 
@@ -122,7 +122,7 @@ def _checkbox(approved: int, count: int) -> str:
 
 def _summary(group: Difference) -> str:
     if not group.summary:
-        group.summary = plain(group.message) if group.has_no_diff else _diffstat(group)
+        group.summary = one_line(group.message) if group.has_no_diff else _diffstat(group)
     return group.summary
 
 

@@ -1,6 +1,7 @@
-"""Sanitize untrusted text: parse its colours and remove all other control sequences.
+"""Sanitize untrusted text, all of which must pass through here before it is displayed.
 
-Everything that targets and plugins print must pass through here before it is displayed.
+Names and messages show their control characters escaped. The output of programs is written for a
+terminal, so its colours and overwrites are followed, and its other control sequences removed.
 """
 
 from __future__ import annotations
@@ -10,6 +11,8 @@ import unicodedata
 from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple, TypeAlias
+
+from preflight.events.escaping import escape_controls
 
 TAB_CELLS = 4
 
@@ -38,6 +41,8 @@ _STRING = r"(?:\x1b[\]PX^_]|[\x90\x98\x9d\x9e\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\
 _SHORT = r"\x1b[ -/]*[0-Z\\^-~]"
 _SEQUENCE = re.compile(f"{_CSI}|{_STRING}|{_SHORT}")
 _VARIATION = re.compile("[︀-️]")  # terminals disagree on the width of variation selectors
+_LINE_END = re.compile(r"\r?\n")
+_INDENT = re.compile(r"^\t+")
 
 _FLAGS = {1: "bold", 2: "dim", 3: "italic", 4: "underline", 7: "reverse", 9: "strike"}
 _RESETS = {
@@ -52,14 +57,30 @@ _RESETS = {
 
 
 def plain(text: str) -> str:
-    """Return ``text`` as a single line without control characters or colours."""
+    """Return a name or message as a single line, with its control characters escaped."""
+    return plain_output(escape_controls(text))
+
+
+def plain_lines(text: str) -> list[str]:
+    """Return the lines of a message, each as :func:`plain` does. Tabs may indent them."""
+    lines = _LINE_END.split(text.rstrip("\r\n")) if text else []
+    return [plain(_INDENT.sub(lambda tabs: tabs[0].expandtabs(TAB_CELLS), line)) for line in lines]
+
+
+def one_line(text: str) -> str:
+    """Join the :func:`plain_lines` of a message or description, for a summary."""
+    return " ".join(plain_lines(text))
+
+
+def plain_output(text: str) -> str:
+    """Return a program's output as a single line, as a terminal without colours would show it."""
     if text.isprintable() and not _VARIATION.search(text):
         return text
-    return "".join(part for part, _ in runs(text.replace("\r\n", " ").replace("\n", " ")))
+    return "".join(part for part, _ in runs(_LINE_END.sub(" ", text)))
 
 
 def runs(text: str) -> list[Run]:
-    """Split ``text`` into equally styled runs. Carriage returns and backspaces overwrite."""
+    """Split output into equally styled runs. Carriage returns and backspaces overwrite."""
     if text.isprintable() and not _VARIATION.search(text):
         return [(text, PLAIN)] if text else []
     return [

@@ -10,7 +10,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from preflight_tui.views.log import CACHED_EVENTS, Lines, LogReader, LogRow
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain_output
 
 MAX_HITS = 100_000
 """The number of match positions stored, at 4 bytes each. Further matches are only counted."""
@@ -131,7 +131,7 @@ class Filter:
 
     def _matching_lines(self, event: int) -> array[int]:
         first, rows = self._reader.rows(event)
-        texts = enumerate((plain(row.text) for row in rows), first)
+        texts = enumerate((plain_output(row.text) for row in rows), first)
         return array("I", (line for line, text in texts if matches_all(self._terms, text)))
 
 
@@ -194,6 +194,10 @@ class Search:
         if self._term.is_absent(self._reader, event):
             return []
         first, rows = self._reader.rows(event)
-        hits = [line for line, row in enumerate(rows, first) if self._term.allows(plain(row.text))]
+        hits = [
+            line
+            for line, row in enumerate(rows, first)
+            if self._term.allows(plain_output(row.text))
+        ]
         self.count += len(hits)
         return hits if len(self._older_hits) + len(self._newer_hits) < MAX_HITS else []

@@ -10,7 +10,7 @@ from typing import cast
 
 from preflight.events import TaskSource, TaskStarted
 from preflight_tui.views.parts import Parts, label
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.store import Store
 
 _SUMMARY_CHARS = 160  # maximum length of the one-line params summary
@@ -32,7 +32,7 @@ def brief_lines(store: Store, column: int, started: TaskStarted | None) -> list[
     lines: list[Parts] = []
     if started is not None and started.params:
         text = "  ".join(f"{name}={value}" for name, value in started.params.items())
-        text = plain(text[: _SUMMARY_CHARS + 1])
+        text = one_line(text[: _SUMMARY_CHARS + 1])
         lines.append(label("params", [(text if len(text) <= _SUMMARY_CHARS else f"{text}…", "")]))
     if (source := source_of(store, column)) is not None:
         folder, name = os.path.split(format_location(source))
@@ -82,9 +82,9 @@ def _lines(value: str) -> list[str]:
         with contextlib.suppress(ValueError):  # not JSON after all
             items = json.loads(value)
     if not isinstance(items, list):
-        return value.splitlines() or [""]
+        return plain_lines(value) or [""]
     return [
         f"{'  ' if number else '- '}{line}"
         for item in cast("list[object]", items)
-        for number, line in enumerate(str(item).splitlines() or [""])
+        for number, line in enumerate(plain_lines(str(item)) or [""])
     ]

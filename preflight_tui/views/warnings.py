@@ -9,7 +9,6 @@ from urllib.parse import quote
 import msgspec
 
 from preflight.events import Diagnostic, Event, PluginWarning
-from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import join_truncated
 
 _MAX_NAMES = 5
@@ -48,7 +47,7 @@ class Warnings:
             case Diagnostic(level="warning"):
                 text, detail = event.summary, event.detail
             case PluginWarning():
-                text, detail = f"plugin {event.plugin} {event.kind}: {plain(event.detail)}", ""
+                text, detail = f"plugin {event.plugin} {event.kind}: {event.detail}", ""
             case _:
                 return None
         key = event.task, text

@@ -199,7 +199,7 @@ def pretty(preview: str) -> list[Parts]:
     except msgspec.DecodeError:
         raw = plain(preview) if preview else "(content not recorded)"
         return [[(raw, "" if preview else "muted")]]
-    return [[(plain(part), "")] for part in text.splitlines()]
+    return [[(plain(part), "")] for part in text.split("\n")]
 
 
 def _name(frame: Frame) -> str:

@@ -49,13 +49,10 @@ from preflight.events import (
     encode,
 )
 
-# Set title, set clipboard, clear screen, C1 variants, bell, NUL, right-to-left override, string
-# terminator, and Rich and Textual markup.
-POISON = (
-    "\x1b]0;owned\x07\x1b]52;c;b3duZWQ=\x1b\\\x1b[2J\x9b31m\x9d0;owned\x9c\x07\x00\u202e\x1b\\"
-    "[/][red][@click=app.quit]\u2028"
-)
-RAW = (b"\x1b]", b"\x07", b"\xc2\x9b", b"\xc2\x9d", b"\x00", b"\x1b[2J", b"\xe2\x80\xae", b"owned")
+# Set title, bell, a C1 control, NUL, right-to-left override, and markup. It is short because names
+# show it escaped, and must still fit on the screen.
+POISON = "\x1b]0;\x07\x9b\x00\u202e[/]"
+RAW = (b"\x1b]", b"\x07", b"\xc2\x9b", b"\xc2\x9d", b"\x00", b"\x1b[2J", b"\xe2\x80\xae")
 """Bytes that must never reach the terminal."""
 
 

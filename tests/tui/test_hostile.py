@@ -56,14 +56,12 @@ VIEWS: dict[str, tuple[bool, tuple[tuple[str, ...], ...], list[str]]] = {
 async def test_untrusted_text_is_sanitized(console: Opener, view_name: str) -> None:
     over, steps, expected = VIEWS[view_name]
     lines = hostile_run(finished=over)
-    async with console(lines, size=(160, 60), live=not over) as ui:
+    async with console(lines, size=(200, 60), live=not over) as ui:
         await ui.sees("Targets × tasks")
         for keys in steps:
             await ui.press(*keys)
         await ui.sees(*expected)
         assert harmful(ui.text) == set()
-        unescaped = re.sub(r"\\x(1b\]|9d)0;owned", "", ui.text)  # diffs show it escaped
-        assert "owned" not in unescaped
 
 
 @pytest.mark.parametrize("size", [(50, 12), (80, 24), (120, 36)])
@@ -80,7 +78,7 @@ def test_title_and_exit_summary_are_sanitized(finished: bool) -> None:
     store.feed_all(hostile_run(finished=finished))
     title = window_title(store, live=not finished)
     last = exit_summary(store, "record", "7f3a")
-    assert "playbook" in title
+    assert r"playbook\x1b]0;\x07" in title
     assert "host1" in "\n".join(last) or not finished
     for text in (title, *last):
         assert text.isprintable(), text

@@ -63,9 +63,9 @@ async def test_diagnostic_is_announced_and_listed_in_the_summary(
         scene.emit(Diagnostic(target="web-002", level="warning", summary="host key\x1b[2J unknown"))
         scene.emit(Diagnostic(level="info", summary="nothing of note"))
         await ui.push(scene.lines[before:])
-        await ui.sees("warning: web-002: host key unknown")
+        await ui.sees(r"warning: web-002: host key\x1b[2J unknown")
         await ui.press("6")
-        await ui.sees("warning: web-002: host key unknown")
+        await ui.sees(r"warning: web-002: host key\x1b[2J unknown")
         assert "nothing of note" not in ui.text
         assert "the run continues" not in ui.text.splitlines()[0]
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import cache
 from typing import cast
 
@@ -10,6 +11,7 @@ import msgspec
 from preflight.events.types import AnyEvent, Event
 
 _encoder = msgspec.json.Encoder()
+_C1_CONTROL = re.compile(rb"\xc2[\x80-\x9f]")  # JSON allows these raw, but terminals obey them
 
 
 @cache
@@ -26,9 +28,12 @@ def encode(event: Event) -> bytes:
 def to_json(value: object) -> bytes:
     """Encode data as JSON. Lone surrogates, as in a non-UTF-8 path, become ``?``."""
     try:
-        return _encoder.encode(value)
+        data = _encoder.encode(value)
     except UnicodeEncodeError:
-        return _encoder.encode(_replace_surrogates(msgspec.to_builtins(value)))
+        data = _encoder.encode(_replace_surrogates(msgspec.to_builtins(value)))
+    if b"\xc2" not in data:
+        return data
+    return _C1_CONTROL.sub(lambda match: b"\\u%04x" % match[0][1], data)
 
 
 def _replace_surrogates(value: object) -> object:

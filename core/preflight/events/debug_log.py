@@ -7,7 +7,6 @@ are too. The debug output of libraries stays off, because it includes payloads.
 from __future__ import annotations
 
 import logging
-import re
 import threading
 
 import msgspec
@@ -20,12 +19,12 @@ from preflight.events import (
     TransferProgress,
     WireFrame,
 )
+from preflight.events.escaping import escape_controls
 from preflight.events.masking import Secrets
 
 _log = logging.getLogger("preflight.events")
 
 _DEBUG_FORMAT = "%(asctime)s %(levelname)s [%(process)d] %(name)s: %(message)s"
-_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 _OMITTED_FIELDS = ("seq", "ts", "run_id", "difference")
 
 
@@ -51,7 +50,7 @@ class _MaskingFormatter(logging.Formatter):
             text = super().format(record)
         except Exception:  # logging's own error report would print the arguments unmasked
             text = f"invalid log call at {record.pathname}:{record.lineno}"
-        return _CONTROL_CHARACTER.sub(lambda match: f"\\x{ord(match[0]):02x}", self.mask(text))
+        return "\n".join(map(escape_controls, self.mask(text).split("\n")))
 
 
 _formatter: _MaskingFormatter | None = None

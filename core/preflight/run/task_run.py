@@ -14,6 +14,7 @@ from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
 from preflight.events import Status
+from preflight.events.escaping import escape_controls
 from preflight.interfaces.module import ApplyResult, Module, TaskContext, VerificationError
 from preflight.interfaces.target import Become
 from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
@@ -305,7 +306,8 @@ class TaskRun:
         if items.first_failure is None:
             return self.report.finished(status, message=items.summary)
         item, exc = items.first_failure
-        description = f"{items.summary}; first: item {item}: {self._error_message(exc)}"
+        label = escape_controls(str(item))
+        description = f"{items.summary}; first: item {label}: {self._error_message(exc)}"
         return self.report.finished(status, reason=exc.reason, error=description)
 
     async def _begin_apply(self) -> None:

@@ -10,7 +10,7 @@ from preflight.events import to_json
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.flags import add_output_flags
 from preflight_tui.command.shared.printing import print_json, print_table
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -40,7 +40,7 @@ def run(args: Namespace) -> int:
     author = f", by {action.author}" if action.author else ""
     print(plain(f"{args.name} {action.version}".strip() + author))
     if action.description:
-        print(plain(action.description))
+        print(one_line(action.description))
     if action.inputs:
         print()
         rows = [

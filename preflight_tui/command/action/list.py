@@ -9,7 +9,7 @@ from preflight.engine.queries import find_actions, read_action
 from preflight.errors import ConfigError
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.printing import print_error, print_line, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -32,7 +32,7 @@ def run(args: Namespace) -> int:
     if rows or args.output == "json":
         print_records(rows, args)
     else:
-        print(f"no actions found in {project / 'actions'}")
+        print_line(f"no actions found in {project / 'actions'}")
     for message in problems:
         print_error(message)
     return 1 if problems else 0

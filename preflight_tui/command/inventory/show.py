@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from argparse import ArgumentParser, Namespace
 
 import msgspec
@@ -14,8 +13,7 @@ from preflight.project.inventory.loader import host_selector, layers_of, select
 from preflight.project.variables import explain
 from preflight_tui.command.inventory.list import project_with_inventory
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json, print_table
-from preflight_tui.views.sanitize import plain
+from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_table
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -37,9 +35,9 @@ def run(args: Namespace) -> int:
         fields = {"groups": host.groups, "way": route, "error": error, "vars": variables}
         print_json({**host.names(), **fields})
         return 0
-    print(f"{host.name} ({host.transport}{': ' * bool(route)}{' > '.join(route)})")
+    print_line(f"{host.name} ({host.transport}{': ' * bool(route)}{' > '.join(route)})")
     if error:
-        print(f"{host.name}: {plain(error)}", file=sys.stderr)
+        print_error(f"{host.name}: {error}")
     print_table(
         ["variable", "value", "from", "overrides"],
         [

@@ -18,7 +18,7 @@ from preflight_tui.command.plugin.common import (
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.preparation import plugin_search
 from preflight_tui.command.shared.printing import print_table
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain, plain_output
 from preflight_tui.views.schema_fields import allows_extra_params, fields_of
 
 
@@ -66,7 +66,7 @@ def _print_details(inspection: Inspection) -> None:
         ]
     else:
         lines.append(("error", headline(inspection.error)))
-    lines += [("stderr", line) for line in inspection.stderr_tail[-20:]]
+    lines += [("stderr", plain_output(line)) for line in inspection.stderr_tail[-20:]]
     for name, value in lines:
         print(f"{name:<16} {plain(value)}")
     if handshake is not None:

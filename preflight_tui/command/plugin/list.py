@@ -15,7 +15,7 @@ from preflight_tui.command.plugin.common import (
 )
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.preparation import plugin_search
-from preflight_tui.command.shared.printing import print_error, print_table
+from preflight_tui.command.shared.printing import print_error, print_line, print_table
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -37,7 +37,7 @@ def run(args: Namespace) -> int:
 def _print_list(discovery: Discovery, inspections: Sequence[Inspection]) -> None:
     if not inspections:
         searched = ", ".join(str(directory.folder) for directory in discovery.directories)
-        print(f"no plugins found in {searched}; files are named preflight-plugin-<name>")
+        print_line(f"no plugins found in {searched}; files are named preflight-plugin-<name>")
     else:
         rows = [
             [

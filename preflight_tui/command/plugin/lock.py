@@ -16,7 +16,7 @@ from preflight.project.root import project_folder
 from preflight_tui.command.plugin.common import print_failures
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.preparation import plugin_search
-from preflight_tui.command.shared.printing import print_error, print_json
+from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.views.sanitize import plain
 
@@ -56,8 +56,8 @@ def run(args: Namespace) -> int:
         print_json({"path": str(path), "plugins": [pins[name] for name in names]})
         return 0
     for name in names:
-        print(f"{name} {plain(pins[name].version)} {pins[name].sha256}")
-    print(f"{len(names)} pinned in {path}")
+        print_line(f"{name} {plain(pins[name].version)} {pins[name].sha256}")
+    print_line(f"{len(names)} pinned in {path}")
     return 0
 
 

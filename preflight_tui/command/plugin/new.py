@@ -7,7 +7,7 @@ from pathlib import Path
 
 from preflight_tui.command.plugin import template
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json
+from preflight_tui.command.shared.printing import print_json, print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -28,5 +28,5 @@ def run(args: Namespace) -> int:
         print_json({"plugin": str(scaffold.plugin), "test": str(scaffold.test)})
         return 0
     for line in template.next_steps(scaffold):
-        print(line)
+        print_line(line)
     return 0

@@ -12,7 +12,7 @@ from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.replay import Difference, read_recordings, replay
 from preflight_tui.command.plugin.common import project_environment, resolve_plugin
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
-from preflight_tui.command.shared.printing import print_json
+from preflight_tui.command.shared.printing import print_json, print_line
 from preflight_tui.command.shared.signals import interrupt_on_termination
 from preflight_tui.views.sanitize import plain
 
@@ -46,7 +46,7 @@ def run(args: Namespace) -> int:
     if args.output == "json":
         print_json({"frames": count, "processes": len(recordings), "difference": None})
     else:
-        print(f"no difference: {count} frames of {len(recordings)} processes")
+        print_line(f"no difference: {count} frames of {len(recordings)} processes")
     return 0
 
 
@@ -54,6 +54,6 @@ def _show_difference(args: Namespace, difference: Difference) -> None:
     if args.output == "json":
         print_json({"difference": difference})
         return
-    print(f"{args.file}:{difference.line}: {difference.summary}")
-    print(f"  recorded: {plain(difference.then) or '-'}")
-    print(f"  actual:   {plain(difference.now) or '-'}")
+    print_line(f"{args.file}:{difference.line}: {difference.summary}")
+    print_line(f"  recorded: {plain(difference.then) or '-'}")
+    print_line(f"  actual:   {plain(difference.now) or '-'}")

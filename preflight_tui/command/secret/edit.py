@@ -12,7 +12,7 @@ from pathlib import Path
 from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.private_directory import private_directory
-from preflight_tui.command.shared.printing import print_error
+from preflight_tui.command.shared.printing import print_error, print_line
 from preflight_tui.command.shared.prompts import prompt_hidden
 
 
@@ -47,7 +47,7 @@ def run(args: Namespace) -> int:
     if saved_as != args.name:
         message = f"{args.name} was changed by someone else; your version was saved as {saved_as}"
         raise ConfigError(f"{message}: compare them with preflight secret show, and keep one")
-    print(f"{args.name} was updated")
+    print_line(f"{args.name} was updated")
     return 0
 
 

@@ -10,6 +10,7 @@ from preflight.errors import ConfigError
 from preflight.project.parsing.text_file import read_limited, read_stream_limited
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
+from preflight_tui.command.shared.printing import print_line
 from preflight_tui.command.shared.prompts import prompt_hidden
 
 
@@ -44,7 +45,7 @@ def run(args: Namespace) -> int:
         identity=identity(args),
         allow_empty=args.allow_empty,
     )
-    print(f"{args.name} is in {path}; reference it in playbooks as secret:{args.name}")
+    print_line(f"{args.name} is in {path}; reference it in playbooks as secret:{args.name}")
     return 0
 
 

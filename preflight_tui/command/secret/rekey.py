@@ -7,7 +7,7 @@ from pathlib import Path
 
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
-from preflight_tui.command.shared.printing import print_error
+from preflight_tui.command.shared.printing import print_error, print_line
 from preflight_tui.command.shared.prompts import prompt_hidden
 
 
@@ -24,6 +24,6 @@ def run(args: Namespace) -> int:
     store = SecretStore(Path.cwd(), prompt_hidden)
     names = store.rekey(args.names, recipients=recipients(args), identity=identity(args))
     for name in names:
-        print(name)
+        print_line(name)
     print_error(f"{len(names)} re-encrypted; former recipients can still read older copies")
     return 0

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Sequence
 from typing import Literal
 
 from preflight.errors import Problem
-from preflight_tui.command.shared.printing import print_json
+from preflight.events.escaping import escape_controls
+from preflight_tui.command.shared.printing import print_error, print_json
 
 
 def report_problems(problems: Sequence[Problem], output: str | None) -> None:
@@ -29,7 +29,7 @@ def report_problems(problems: Sequence[Problem], output: str | None) -> None:
 
         print(not_checked_report([str(problem) for problem in problems]))
     for problem in problems:
-        print(str(problem), file=sys.stderr)
+        print_error(str(problem))
 
 
 def annotation(problem: Problem, level: Literal["error", "warning"]) -> str:
@@ -44,7 +44,7 @@ def annotation(problem: Problem, level: Literal["error", "warning"]) -> str:
 
 
 def _escape_data(text: str) -> str:
-    return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
+    return escape_controls(text).replace("%", "%25")
 
 
 def _escape_property(text: str) -> str:

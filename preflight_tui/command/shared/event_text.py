@@ -40,7 +40,7 @@ from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.clock import format_duration, time_of_day
 from preflight_tui.views.diff import diff_lines
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.warnings import RunWarning, Warnings
 from preflight_tui.views.wording import pluralize
 
@@ -129,7 +129,9 @@ class TextView:
                 self._transfer_progress(event)
             case PluginStderr() if self._verbose:
                 for line in event.lines:
-                    self._write_event(event, f"{'stderr':<6} ", self._task_prefix(event), line)
+                    self._write_event(
+                        event, f"{'stderr':<6} ", self._task_prefix(event), plain_output(line)
+                    )
             case ItemFinished() if event.status in ("failed", "ignored"):
                 self._item_failed(event)
             case ItemFinished() if self._shows_changes(event) and event.changes:
@@ -143,8 +145,9 @@ class TextView:
                 limit = format_duration(event.remaining_ms / 1000)
                 self._write_event(event, f"offline, waiting up to {limit}: ", event.reason)
             case TargetUnreachableEvent():
-                self._write_event(event, ("UNREACHABLE", "failed"), " ", event.reason)
-                self._failures.append(("unreachable", f"{event.target}: ", event.reason))
+                reason = one_line(event.reason)
+                self._write_event(event, ("UNREACHABLE", "failed"), " ", reason)
+                self._failures.append(("unreachable", f"{event.target}: ", reason))
             case PlanRefused():
                 for violation in event.violations:
                     self._write_event(
@@ -158,7 +161,7 @@ class TextView:
                     )
             case TargetFinished() if event.message and event.status != "unreachable":
                 label = event.status.replace("_", " ")
-                self._write_event(event, (label, event.status), ": ", event.message)
+                self._write_event(event, (label, event.status), ": ", one_line(event.message))
             case RunFinished():
                 self._run_finished(event)
             case _:
@@ -167,7 +170,8 @@ class TextView:
     def _task_output(self, event: TaskOutput) -> None:
         for line in event.lines:
             if (event.target, event.task, line.text) not in self._warning_lines:
-                self._write_event(event, f"{line.stream:<6} ", self._task_prefix(event), line.text)
+                text = plain_output(line.text)
+                self._write_event(event, f"{line.stream:<6} ", self._task_prefix(event), text)
                 self._last_output[event.target, event.task] = line.text.strip()
 
     def _warning(self, event: Diagnostic | PluginWarning) -> None:
@@ -189,8 +193,8 @@ class TextView:
             self._failure_is_last = False
 
     def _write_detail(self, detail: str) -> None:
-        for line in detail.splitlines():
-            self._write(f"    {plain(line)}")
+        for line in plain_lines(detail):
+            self._write(f"    {line}")
 
     def _transfer_progress(self, event: TransferProgress) -> None:
         """Show the first report of a transfer, every tenth after it, and the last."""
@@ -225,8 +229,7 @@ class TextView:
         show_message = show_message or event.reason == "not-as-reviewed"
         printed = self._last_output.pop((event.target, event.task), "")
         if message and show_message and message != printed:
-            for line in message.splitlines():
-                self._write(f"    {plain(line)}")
+            self._write_detail(message)
         hidden = self._failed_items.pop((event.target, event.task), 0) - _MAX_FAILURES
         if hidden > 0 and not self._verbose:
             self._write(f"    and {hidden} more failed items; -v shows them")
@@ -235,9 +238,9 @@ class TextView:
         buffer = self._tails.pop((event.target, event.task), ())
         if failed and not self._verbose:
             for line in event.output_tail if self._fail_lines is None else buffer:
-                self._write(f"    | {plain(line)}")
+                self._write(f"    | {plain_output(line)}")
         if event.status == "failed":
-            first = next(iter((message or event.reason).splitlines()), "no reason given")
+            first = next(iter(plain_lines(message or event.reason)), "no reason given")
             first = first.removesuffix("; stderr:")  # its lines are not repeated
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
             self._failure_is_last = True
@@ -251,13 +254,13 @@ class TextView:
         count = self._failed_items.get((event.target, event.task), 0) + 1
         self._failed_items[event.target, event.task] = count
         if self._verbose or count <= _MAX_FAILURES:
-            first, *more = event.error.rstrip().split("\n")
+            first, *more = plain_lines(event.error) or [""]
             status = self._status_piece(event.status)
             self._write_event(
                 event, self._item_label(event), " ", status, f" {event.reason}: ", first
             )
             for line in more:  # such as a crashed plugin's stderr
-                self._write(f"    {plain(line)}")
+                self._write(f"    {line}")
 
     def _item_label(self, event: ItemFinished) -> str:
         """Return an item's label, prefixed with its task's name."""

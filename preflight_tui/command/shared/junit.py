@@ -21,7 +21,9 @@ from preflight.events import (
     status_word,
 )
 from preflight.events.bus import Sink
+from preflight.events.escaping import escape_controls
 from preflight_tui.command.shared.task_names import TaskNames
+from preflight_tui.views.sanitize import plain, plain_lines, plain_output
 from preflight_tui.views.warnings import Warnings
 
 _NOT_IN_XML = re.compile("[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -94,7 +96,7 @@ def error_report(problems: Sequence[Problem]) -> str:
         case = SubElement(
             suite, "testcase", name="configuration", classname=_xml_text(problem.file)
         )
-        _add_problem(case, "error", "configuration", str(problem))
+        _add_problem(case, "error", "configuration", plain(str(problem)))
     for element in (suite, root):
         _set_totals(element, 0.0)
     return _document(root)
@@ -110,13 +112,13 @@ def _document(root: Element) -> str:
 def _add_result(case: Element, event: TaskFinished, dry_run: bool) -> None:
     case.set("time", f"{event.elapsed_ms / 1000:.3f}")
     if event.status in ("failed", "cancelled"):
-        message = "\n".join([event.error or event.message, *event.output_tail])
+        message = "\n".join([event.error or event.message, *map(plain_output, event.output_tail)])
         _add_problem(case, "failure", event.reason or event.status, message)
     elif event.status == "skipped":
         SubElement(case, "skipped", message=_xml_text(event.message or event.reason))
     elif message := event.error or event.message:
         status = status_word(event.status, dry_run=dry_run)
-        SubElement(case, "system-out").text = _xml_text(f"{status}: {message}")
+        SubElement(case, "system-out").text = _xml_lines(f"{status}: {message}")
 
 
 def _add_warnings(root: Element, warnings: Warnings) -> None:
@@ -129,15 +131,15 @@ def _add_warnings(root: Element, warnings: Warnings) -> None:
         case = SubElement(
             suite, "testcase", name=_xml_text(name), classname="warnings", time="0.000"
         )
-        text = f"{warning.describe(len(warning.targets))}\n{warning.detail}".rstrip()
-        SubElement(case, "system-out").text = _xml_text(f"warning: {text}")
+        text = f"{plain(warning.describe(len(warning.targets)))}\n{warning.detail}".rstrip()
+        SubElement(case, "system-out").text = _xml_lines(f"warning: {text}")
     _set_totals(suite, 0.0)
 
 
 def _add_problem(case: Element, kind: str, reason: str, text: str) -> None:
-    first = next(iter(text.splitlines()), reason)
+    first = next(iter(plain_lines(text)), reason)
     child = SubElement(case, kind, type=_xml_text(reason), message=_xml_text(first))
-    child.text = _xml_text(text)
+    child.text = _xml_lines(text)
 
 
 def _set_totals(element: Element, elapsed_ms: float) -> None:
@@ -149,5 +151,9 @@ def _set_totals(element: Element, elapsed_ms: float) -> None:
 
 
 def _xml_text(text: str) -> str:
-    """Replace the characters that XML forbids."""
-    return _NOT_IN_XML.sub("\ufffd", text)
+    """Escape control characters, and replace the others that XML forbids."""
+    return _NOT_IN_XML.sub("\ufffd", escape_controls(text))
+
+
+def _xml_lines(text: str) -> str:
+    return "\n".join(map(_xml_text, plain_lines(text)))

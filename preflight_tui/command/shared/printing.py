@@ -12,9 +12,12 @@ from typing import cast
 import msgspec
 
 from preflight.events import to_json
+from preflight.events.escaping import escape_controls
 from preflight_tui.command.shared.table_layout import GAP, TIME_COLUMNS, fit, wrap_last_column
 from preflight_tui.views.cells import cell_width, padded
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
+
+_PROSE_COLUMNS = ("description", "message", "error", "problem")
 
 
 def print_table(names: Sequence[str], rows: Iterable[Sequence[str]], *, wrap: bool = False) -> None:
@@ -23,7 +26,8 @@ def print_table(names: Sequence[str], rows: Iterable[Sequence[str]], *, wrap: bo
     On a terminal the table is truncated to fit, or with ``wrap`` its last column is wrapped.
     """
     max_width = terminal_width()
-    sanitized = [[plain(cell) for cell in row] for row in rows]
+    sanitizers = [one_line if name in _PROSE_COLUMNS else plain for name in names]
+    sanitized = [[clean(cell) for clean, cell in zip(sanitizers, row, strict=True)] for row in rows]
     lines = fit(
         names, wrap_last_column(names, sanitized, max_width) if wrap else sanitized, max_width
     )
@@ -63,6 +67,11 @@ def _cell(name: str, value: object) -> str:
     return "" if value is None else str(value)
 
 
+def print_line(text: str = "") -> None:
+    """Print one line, with its control characters escaped."""
+    print(escape_controls(text))
+
+
 def print_error(message: str) -> None:
-    """Print a message to stderr."""
-    print(message, file=sys.stderr)
+    """Print one line to stderr, with its control characters escaped."""
+    print(escape_controls(message), file=sys.stderr)

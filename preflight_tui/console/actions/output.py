@@ -14,7 +14,7 @@ from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.views.log import Lines
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain_output
 
 MAX_COPY_LINES = 100_000
 
@@ -56,7 +56,7 @@ def lines(reader: Lines) -> Iterator[str]:
     """Yield sanitized output lines, each prefixed with its time and kind."""
     for event in range(reader.events):
         for row in reader.rows(event)[1]:
-            yield f"{row.ts[11:23]:<12} {row.kind:<6} {plain(row.text)}"
+            yield f"{row.ts[11:23]:<12} {row.kind:<6} {plain_output(row.text)}"
 
 
 def _file_name(subject: str) -> str:

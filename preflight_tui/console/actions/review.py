@@ -10,7 +10,7 @@ from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line
 from preflight_tui.views.states import State
 from preflight_tui.views.wording import pluralize
 
@@ -91,7 +91,7 @@ def _apply(app: Console, *flags: str) -> None:
     try:
         write_reviewed(reviewed_request(load_request(folder), review), path)
     except ConfigError as exc:
-        app.notify(plain(str(exc)), severity="error")
+        app.notify(one_line(str(exc)), severity="error")
     except OSError as exc:
         app.notify(f"Cannot write {path}: {exc.strerror or exc}", severity="error")
     else:

@@ -16,7 +16,7 @@ from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
 from preflight_tui.views.grid import Row
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 
 
 def ask(app: Console) -> None:
@@ -45,7 +45,7 @@ def _request(app: Console) -> Request | None:
         try:
             request = load_request(app.options.run_folder)
         except ConfigError as exc:
-            message = plain(str(exc))
+            message = one_line(str(exc))
         else:
             if not request.bundle:
                 return request

@@ -20,7 +20,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
 from preflight_tui.views.cells import aligned, fit_width
 from preflight_tui.views.parts import Part, Parts, label
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.wording import pluralize
 
 _MAX_COMMAND_CHARS = 400  # keeps the dialog's answers on an 80x24 screen
@@ -114,7 +114,7 @@ class PlaybooksScreen(HomeScreen):
                 if answer is not None and answer != text:
                     accept(answer.strip())
             except (ConfigError, ValueError) as exc:
-                self.notify(plain(str(exc)), severity="error")
+                self.notify(one_line(str(exc)), severity="error")
             self.show()
 
         if self.selected:

@@ -17,7 +17,7 @@ from preflight_tui.views.cells import aligned, fit_width
 from preflight_tui.views.parts import Parts, label
 from preflight_tui.views.plugin_text import HINTS, capability_lines
 from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, PluginState
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain, plain_output
 from preflight_tui.views.schema_fields import fields_of
 
 
@@ -76,7 +76,7 @@ class PluginsScreen(HomeScreen):
             state, note = self._state(plugin)
             symbol, style = SYMBOLS[state]
             text = fit_width(f"{symbol} {STATE_LABELS[state]}", 16)
-            lines.append([(f"{name}  ", "bold"), (text, style), (plain(note), "muted")])
+            lines.append([(f"{name}  ", "bold"), (text, style), (one_line(note), "muted")])
         self.list_pane.frame(f"Plugins ({len(plugins)} discovered)")
         self.set_rows(list(self._plugins), lines)
 
@@ -90,13 +90,13 @@ class PluginsScreen(HomeScreen):
                 [(plain(str(entry.folder)), "muted")] for entry in self._discovery.directories
             ]
             lines += [[], [("preflight plugin new NAME", "in"), (" creates one.", "")]]
-            self.detail.show([[(plain(self._error), "error")]] if self._error else lines)
+            self.detail.show([[(one_line(self._error), "error")]] if self._error else lines)
             return
         state, note = self._state(plugin)
         pinned = ("  pinned" if plugin.pin else "", "muted")
         lines = [label("path", [(plain(display_path(plugin.path)), ""), pinned])]
         if state == "failed":
-            lines.append(label("error", [(plain(note), "error")]))
+            lines.append(label("error", [(one_line(note), "error")]))
         elif state == "discovered":
             hint = f"Press {self.key('plugin.inspect')} to start it and read its handshake."
             lines += [[], [(hint, "muted")]]
@@ -120,7 +120,7 @@ class PluginsScreen(HomeScreen):
             try:
                 (self.inspections[plugin],) = await inspect_plugins(only, project=self.home.folder)
             except ConfigError as exc:
-                self.notify(plain(str(exc)), severity="error")
+                self.notify(one_line(str(exc)), severity="error")
 
         self.home.start_activity(self.selected, f"starting {plain(plugin.name)}", inspect)
 
@@ -135,14 +135,14 @@ def _inspection_lines(inspection: Inspection) -> list[Parts]:
                 (plain(field.name), "bold"),
                 (plain(f" {field.type}{', required' if field.required else ''}"), "in"),
                 (plain(f" = {field.default}") if field.default else "", ""),
-                (plain(f"  {field.description}"), "muted"),
+                (one_line(f"  {field.description}"), "muted"),
             ]
             for field in fields_of(handshake.params_schema or {})
         ]
         lines += _section("params", params, "none declared")
     elif inspection.reason in HINTS:
         lines.append(label("fix", [(HINTS[inspection.reason], "")]))
-    stderr: list[Parts] = [[(plain(line), "")] for line in inspection.stderr_tail]
+    stderr: list[Parts] = [[(plain_output(line), "")] for line in inspection.stderr_tail]
     return lines + _section("stderr", stderr, "empty")
 
 

@@ -27,7 +27,7 @@ from preflight_tui.console.screens.dialogs import Prompt, TextDialog
 from preflight_tui.views import fleet
 from preflight_tui.views.cells import abbreviate
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain, plain_output
 
 
 class Session(BaseApp):
@@ -179,7 +179,7 @@ class Session(BaseApp):
         """Show a failed command's output, unless the operator cancelled it."""
         if failure.code != EXIT_CANCELLED:
             output = failure.output.strip() or f"the command exited with status {failure.code}"
-            lines: list[Parts] = [[(plain(line), "")] for line in output.splitlines()]
+            lines: list[Parts] = [[(plain_output(line), "")] for line in output.splitlines()]
             self.push_screen(TextDialog(title, lines))
 
     async def _run_child(self, argv: list[str]) -> Path | ChildExit:

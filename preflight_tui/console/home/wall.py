@@ -30,7 +30,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.bars import Bar, key_parts
 from preflight_tui.views.clock import parse_timestamp
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 
 Capture = Callable[[Sequence[str]], Awaitable[object]]
 """Captures the named targets into the project's gallery."""
@@ -131,7 +131,7 @@ class WallScreen(ModalScreen[None]):
         try:
             await self._capture(targets)
         except (ConfigError, PreflightError, OSError) as exc:
-            self.notify(plain(str(exc)), severity="error")
+            self.notify(one_line(str(exc)), severity="error")
         finally:
             poll.stop()
             self._capturing = False
@@ -176,7 +176,7 @@ class WallScreen(ModalScreen[None]):
 
     async def _tile(self, target: str, pixels: int) -> Widget:
         shot = self._shots.get(target)
-        body: Widget = Static(plain(shot.error) if shot else "not captured", markup=False)
+        body: Widget = Static(one_line(shot.error) if shot else "not captured", markup=False)
         if shot and not shot.error:
             try:
                 path = self._gallery.image_path(target)

@@ -23,7 +23,7 @@ from preflight_tui.console.panes.output_line import (
 )
 from preflight_tui.console.panes.viewport import Viewport
 from preflight_tui.views.log import Lines, LogReader
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain, plain_output
 from preflight_tui.views.search import Filter, Search
 
 _MAX_CACHED_LINES = 512
@@ -250,7 +250,7 @@ class OutputPane(Pane, can_focus=True):
         if lines is None:
             return ""
         visible = dict.fromkeys(line for line, _ in self.viewport.shown)
-        return "\n".join(plain(lines.row(line).text) for line in visible)
+        return "\n".join(plain_output(lines.row(line).text) for line in visible)
 
     def selection_updated(self, selection: Selection | None) -> None:
         """Paint the selection."""
@@ -299,7 +299,7 @@ class OutputPane(Pane, can_focus=True):
         assert lines is not None and reader is not None  # noqa: PT018
         row = lines.row(line)
         first = line == 0 or lines.row(line - 1).ts != row.ts
-        spans = self.find.span(plain(row.text)) if self.find is not None else []
+        spans = self.find.span(plain_output(row.text)) if self.find is not None else []
         hit = Hit(spans, HIT_NOW if line == self._hit else "hit")
         stamp = stamp_text(row.ts if first else "", self.time, self._zone, self.start_at)
         available = width if self.wrap else MAX_CELLS + 64

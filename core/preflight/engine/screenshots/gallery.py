@@ -11,6 +11,7 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError
+from preflight.events.escaping import escape_controls
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
@@ -107,11 +108,15 @@ class Gallery:
     def _render_sheet(self, shots: Iterable[Screenshot]) -> str:
         figures: list[str] = []
         for shot in sorted(shots, key=lambda shot: (shot.status == "ok", shot.target)):
-            name, file = escape(shot.target), self.image_path(shot.target).name
+            name, file = _html(shot.target), self.image_path(shot.target).name
             image = f'<a href="{file}"><img src="{file}" alt="{name}" loading="lazy"></a>'
             figures.append(
                 f'<figure class="{shot.status}">{"" if shot.error else image}<figcaption>'
-                f"<b>{name}</b> {escape(shot.summary)}<br><time>{escape(shot.taken_at)}</time>"
+                f"<b>{name}</b> {_html(shot.summary)}<br><time>{_html(shot.taken_at)}</time>"
                 "</figcaption></figure>\n"
             )
         return _SHEET_HEAD + "".join(figures)
+
+
+def _html(text: str) -> str:
+    return escape(escape_controls(text))

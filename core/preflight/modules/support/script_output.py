@@ -83,7 +83,7 @@ def expect(result: ExecResult, context: str, *, prefer: Sequence[str] = ()) -> N
 
 def only_line(result: ExecResult, otherwise: str) -> str:
     """Return the output if it is one short line, else ``otherwise``."""
-    lines = result.text.strip().splitlines()
+    lines = _COLOUR.sub("", result.text).strip().splitlines()
     return lines[0] if len(lines) == 1 and len(lines[0]) <= MAX_MESSAGE_CHARS else otherwise
 
 

@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from xml.sax.saxutils import escape, quoteattr
 
+from preflight.events.escaping import escape_controls
 from preflight.plugins.verify.requirements import BASELINE_ID, GROUPS
 from preflight.plugins.verify.runner import PREREQUISITE_FAILED, Status, Verdict
 
@@ -111,7 +112,9 @@ def as_junit(verdicts: Sequence[Verdict], name: str) -> str:
                 skip = f"<skipped message={_attribute(verdict.seen)}/>"
                 lines.append(f"  <testcase {case}>{skip}</testcase>")
             case "failed":
-                frames = escape(_NOT_XML.sub("\ufffd", "\n".join(verdict.frames)))
+                frames = escape(
+                    _NOT_XML.sub("\ufffd", "\n".join(map(escape_controls, verdict.frames)))
+                )
                 failure = f"<failure message={_attribute(verdict.seen)}>{frames}</failure>"
                 lines.append(f"  <testcase {case}>{failure}</testcase>")
     return "\n".join([*lines, "</testsuite>"])
@@ -130,4 +133,4 @@ def _title(verdict: Verdict) -> str:
 
 
 def _attribute(value: object) -> str:
-    return quoteattr(_NOT_XML.sub("\ufffd", str(value)))
+    return quoteattr(_NOT_XML.sub("\ufffd", escape_controls(str(value))))

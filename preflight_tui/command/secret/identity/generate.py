@@ -11,6 +11,7 @@ import pyrage
 from preflight.errors import ConfigError
 from preflight.system.paths import expand_user
 from preflight_tui.command.shared.new_file import create_file
+from preflight_tui.command.shared.printing import print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -31,6 +32,6 @@ def run(args: Namespace) -> int:
         create_file(path, text, mode=0o600)
     except FileExistsError:
         raise ConfigError(f"--out {path}: the file already exists; choose another") from None
-    print(str(path))
-    print(str(key.to_public()))
+    print_line(str(path))
+    print_line(str(key.to_public()))
     return 0

@@ -66,6 +66,7 @@ async def test_unless_decides_whether_to_run(bench: Workbench) -> None:
 
 async def test_one_line_of_output_is_the_message(bench: Workbench) -> None:
     assert (await bench.apply("shell", cmd="echo", args=["version 3"])).message == "version 3"
+    assert (await bench.apply("shell", cmd="echo", args=["\x1b[32mok\x1b[0m"])).message == "ok"
     result = await bench.apply("shell", cmd="printf", args=["a\\nb\\n"])
     assert result.message.startswith("ran printf")
 

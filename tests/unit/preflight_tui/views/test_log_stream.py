@@ -6,7 +6,7 @@ from preflight.events import Diagnostic, Line, RunStarted, TaskOutput, encode
 from preflight_tui.console.feed.feeds import MemoryRecord
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.log import StreamReader
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain_output
 from preflight_tui.views.search import Filter, Search
 from preflight_tui.views.store import Store
 
@@ -33,7 +33,7 @@ def stream(*messages: tuple[str, str]) -> StreamReader:
 
 
 def texts(reader: StreamReader | Filter) -> list[str]:
-    return [plain(reader.row(line).text) for line in range(len(reader))]
+    return [plain_output(reader.row(line).text) for line in range(len(reader))]
 
 
 def test_lines_are_in_arrival_order_with_target_names() -> None:

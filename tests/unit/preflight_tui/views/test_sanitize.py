@@ -8,7 +8,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from preflight_tui.views.sanitize import PLAIN, Sgr, plain, runs
+from preflight_tui.views.sanitize import (
+    PLAIN,
+    Sgr,
+    one_line,
+    plain,
+    plain_lines,
+    plain_output,
+    runs,
+)
 
 
 @pytest.mark.parametrize(
@@ -41,12 +49,23 @@ from preflight_tui.views.sanitize import PLAIN, Sgr, plain, runs
     ],
 )
 def test_control_sequences_are_removed_and_the_text_stays(text: str, shown: str) -> None:
-    assert plain(text) == shown
+    assert plain_output(text) == shown
 
 
 def test_crlf_does_not_overwrite_the_previous_line() -> None:
     """SSH banners use CRLF line endings."""
-    assert plain("not allowed\r\nSystem is booting up\r\n") == "not allowed System is booting up "
+    assert one_line("not allowed\r\nSystem is booting\r\n") == "not allowed System is booting"
+
+
+def test_names_show_their_control_characters() -> None:
+    assert (
+        plain("a\x1b[31m\r\n\t\0\x7f\x9b\u202e\u2028ä")
+        == r"a\x1b[31m\r\n\t\x00\x7f\x9b\u202e\u2028ä"
+    )
+
+
+def test_only_line_feeds_end_the_lines_of_a_message() -> None:
+    assert plain_lines("a\rb\x0cc\x85\n\td\te\n") == [r"a\rb\x0cc\x85", r"    d\te"]
 
 
 @pytest.mark.parametrize(
@@ -88,10 +107,10 @@ _HOSTILE = st.text(
 
 @given(_HOSTILE)
 def test_no_control_character_ever_gets_through(text: str) -> None:
-    for shown in (plain(text), "".join(part for part, _ in runs(text))):
+    for shown in (plain(text), one_line(text), "".join(part for part, _ in runs(text))):
         bad = [char for char in shown if unicodedata.category(char) in ("Cc", "Cf", "Zl", "Zp")]
         assert bad == []
 
 
 def test_colour_code_with_thousands_of_digits_is_dropped() -> None:
-    assert plain(f"a\x1b[{'9' * 5000}mb") == "ab"
+    assert plain_output(f"a\x1b[{'9' * 5000}mb") == "ab"

@@ -10,7 +10,7 @@ from preflight.events import Line, TaskOutput, encode
 from preflight_tui.console.feed.feeds import MemoryRecord
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.log import LogReader
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain_output
 from preflight_tui.views.search import CACHED_EVENTS, Filter, Search, matches_all, parse_query
 from preflight_tui.views.store import Store
 
@@ -75,7 +75,9 @@ def test_filter_agrees_with_a_naive_scan(batches: list[list[str]], text: str) ->
     filtered = scanned_filter(reader, text)
     all_lines = [reader.row(line).text for line in range(len(reader))]
     expected = [
-        at for at, line in enumerate(all_lines) if matches_all(parse_query(text), plain(line))
+        at
+        for at, line in enumerate(all_lines)
+        if matches_all(parse_query(text), plain_output(line))
     ]
     assert [filtered.origin(line) for line in range(len(filtered))] == expected
     assert texts(filtered) == [all_lines[at] for at in expected]

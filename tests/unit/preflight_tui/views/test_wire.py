@@ -179,7 +179,7 @@ def test_engine_warnings_are_used_only_without_frames() -> None:
     warning = PluginWarning(plugin="p", target="web", kind="stdout_noise", detail="print\x1b[2J")
     wire.warning(warning)
     wire.warning(PluginWarning(plugin="p", target="web", kind="slow_start", detail="5 s"))
-    assert [entry.text for entry in wire.faults] == ["print"]
+    assert [entry.text for entry in wire.faults] == [r"print\x1b[2J"]
     session = Session()
     session.send("out", "check", 1)
     session.wire.warning(warning)
