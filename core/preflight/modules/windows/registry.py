@@ -9,6 +9,11 @@ Values that you omit are unchanged. Keys that Windows itself needs, such as
     path: HKLM:\SOFTWARE\Exhibit
     values:
       Fullscreen: 1
+- name: No screen saver for the kiosk account
+  registry:
+    user: kiosk
+    path: HKCU:\Control Panel\Desktop
+    values: {ScreenSaveActive: "0"}
 ```
 
 ## Accounts that are signed out
