@@ -135,7 +135,7 @@ class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     src: ControllerPath | None = None
     """Instead of `key`: a file with such lines on the controller, such as `keys/anna.pub`."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the keys, whatever their options and comments."""
+    """`absent` removes the keys, whatever their options and comments. It ignores `exclusive`."""
     exclusive: bool = False
     """Removes all other keys, **including the one that preflight logs in with**. An empty list is
     refused, and so are loop items that would remove each other's keys."""
@@ -145,8 +145,6 @@ class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     def __post_init__(self) -> None:
         if (self.key is None) == (self.src is None):
             raise ValueError("set either key (the text) or src (a file on the controller)")
-        if self.exclusive and self.ensure == "absent":
-            raise ValueError("ensure: absent and exclusive contradict each other: remove one")
 
 
 class KeyFile(NamedTuple):
@@ -169,6 +167,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
 
     def bind(self, args: Args) -> AuthorizedKeyParams:
         params = bind(args, AuthorizedKeyParams)
+        if params.ensure == "absent":
+            params = msgspec.structs.replace(params, exclusive=False)
         if params.key is not None:
             _desired_keys(params)
         return params
@@ -242,6 +242,7 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if state.home:
             await _write_in_home(state, content if changes else state.file.content or b"", ctx)
         elif changes:
+            await Permissions().take_over(state.file, ctx)
             await ctx.put_file(state.path, content)
         return Applied(message=f"changed {state.path}")
 
@@ -373,7 +374,7 @@ def _claims(args: Args) -> Iterator[Claim]:
             yield Claim(("key", f"the key {name}", file), EXISTENCE, ensure == "present")
     fix = "list all keys in one task with exclusive, without for_each"
     claim = Claim(("keys", file), "content", args.get("src") or fingerprints, fix)
-    if args.get("exclusive") is True and all(keys):
+    if ensure == "present" and args.get("exclusive") is True and all(keys):
         yield claim._replace(destructive=True)
     elif ensure == "present" and fingerprints:
         yield claim._replace(partial=True)

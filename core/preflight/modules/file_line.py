@@ -98,6 +98,7 @@ from preflight.modules.support.params import (
     quote_path,
     refuse_windows_path,
 )
+from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.redaction import redact_content
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.trial import Machine, Trial
@@ -120,7 +121,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     path: Path_
     """The file, at most 8 MiB before and after the edit. It is created if it is missing."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the block, or every line that equals `line` or matches `like` or `regex`."""
+    """`absent` removes the block, or every line that equals `line` or matches `like` or `regex`.
+    It ignores `match`, `before`, and an `after` that is not a section heading."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
@@ -152,8 +154,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     def __post_init__(self) -> None:
         specified = {name for name in self.__struct_fields__ if getattr(self, name) is not None}
         absent = self.ensure == "absent"
-        if absent and (others := specified & {"after", "before", "replace", "match"}):
-            raise ValueError(f"ensure: absent and {min(others)} contradict each other: remove one")
+        if absent and self.replace is not None:  # ignoring it would remove the matching lines
+            raise ValueError("ensure: absent and replace contradict each other: remove one")
         for name, conflicts in _CONFLICTS.items():
             if name in specified and (others := specified.intersection(conflicts)):
                 raise ValueError(f"{name} and {min(others)} are mutually exclusive: remove one")
@@ -277,6 +279,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         """Write the edited file, which keeps its permissions."""
         path, file, content = state.path, state.file, content_of(state.edited.content)
         await expect_valid(params.validate, file.real_path, content, ctx)
+        await Permissions().take_over(file, ctx)
         await put_content(path, content, None, ctx)
         return Applied(message=f"{'created' if file.content is None else 'changed'} {path}")
 

@@ -163,8 +163,6 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def __post_init__(self) -> None:
         if self.password is not None and self.password_hash is not None:
             raise ValueError("password and password_hash are mutually exclusive: remove one")
-        if self.remove_home and self.ensure == "present":
-            raise ValueError("remove_home requires ensure: absent")
 
     @property
     def secret(self) -> tuple[str, str]:
@@ -457,6 +455,8 @@ def _usermod_script(params: UserParams, account: Account) -> str:
 
 
 def _lint(task: TaskSpec) -> Iterator[str]:
+    if task.params.get("remove_home") is True and task.params.get("ensure") in (None, "present"):
+        yield "remove_home does nothing without ensure: absent: add that, or remove it"
     if task.params.get("groups") == [] and "only_groups" not in task.params:
         yield "groups only adds, so [] does nothing: set only_groups: true to leave all groups"
 

@@ -55,7 +55,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     last match of ``after``, or appended. If ``after`` is a section heading, such as ``[all]``, only
     that section is searched. ``match`` chooses other matches than the last.
 
-    With ``absent``, all lines that equal ``line`` or match ``like`` are removed.
+    With ``absent``, all lines that equal ``line`` or match ``like`` are removed from the section.
 
     ``regex`` selects lines instead of ``like``, or with ``replace`` any text. With ``marker``, the
     lines between two markers become ``block``.
@@ -128,8 +128,16 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if self.marker:
             self._set_block(lines)
         elif self.absent:
+            try:
+                section = self._section(lines)
+            except ValueError:  # a missing section has no lines to remove
+                return text
             selected = self._matching(lines)
-            lines = [line for line in lines if not (line in selected or self._equals(line))]
+            lines = [
+                line
+                for index, line in enumerate(lines)
+                if not (index in section and (line in selected or self._equals(line)))
+            ]
         else:
             self._set_line(lines, warnings)
         return "".join(lines)

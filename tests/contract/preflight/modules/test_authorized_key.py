@@ -27,6 +27,8 @@ async def test_adds_updates_and_removes_keys(bench, tmp_path):
     assert file.read_text() == f"# {ANNA}\n{restricted}\n"
     await bench.converge("authorized_key", **args, key=[BO], exclusive=True)
     assert file.read_text() == f"# {ANNA}\n{BO}\n"
+    removal = await bench.check("authorized_key", **args, key=ANNA, exclusive=True, ensure="absent")
+    assert not removal.needs_change
 
 
 @pytest.mark.parametrize(

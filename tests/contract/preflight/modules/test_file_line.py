@@ -55,7 +55,7 @@ async def test_creates_missing_file(bench: Workbench) -> None:
         ({"like": "x"}, "line is missing"),
         ({"line": "a\nb"}, "must be one non-empty line"),
         ({"line": " "}, "must be one non-empty line"),
-        ({"line": "a", "after": "b", "ensure": "absent"}, "contradict each other"),
+        ({"regex": "a", "replace": "b", "ensure": "absent"}, "contradict each other"),
         ({"line": "a", "like": ""}, "like must be one non-empty line"),
     ],
 )
@@ -165,3 +165,16 @@ async def test_warns_about_a_doubtful_edit(bench, config, content, args, warning
     config.write_bytes(content)
     await bench.check("file_line", path=str(config), **args)
     assert [warning in text for _, text in bench.lines] == ([True] if warning else [])
+
+
+@pytest.mark.parametrize("place", [{"after": "[b]"}, {"after": "[c]"}, {"before": "y=*"}])
+async def test_ensure_alone_switches_a_line(bench, tmp_path, place):
+    file, old = tmp_path / "f", "[a]\nx=1\n[b]\ny=1\n[c]\n"
+    file.write_text(old)
+    args = {"path": str(file), "line": "x=1" if "after" in place else "z=1", **place}
+    await bench.converge("file_line", **args)
+    await bench.converge("file_line", **args, ensure="absent")
+    assert file.read_text() == old
+    assert not (
+        await bench.check("file_line", **args | {"after": "[d]", "before": None}, ensure="absent")
+    ).needs_change

@@ -294,7 +294,6 @@ async def test_reports_useradd_errors(bench: Workbench, names: TemporaryNames) -
         *(({"name": "x", "password": text}, "this hash.*password_hash") for text in HASHES),
         ({"name": "x", "home": "here"}, "must be absolute"),
         ({"name": "x", "shell": "~/sh"}, "which are not expanded"),
-        ({"name": "x", "remove_home": True}, "requires ensure: absent"),
         ({"name": "root", "ensure": "absent"}, "root is never removed"),
     ],
 )
@@ -320,3 +319,7 @@ async def test_truncated_password_creates_no_account(
     with pytest.raises(ModuleError, match="input was truncated"):
         await bench.apply("user", name=name, password=PASSWORD)
     assert not exists(name)
+
+
+async def test_remove_home_waits_for_ensure_absent(bench):
+    assert not (await bench.check("user", name="root", remove_home=True)).needs_change
