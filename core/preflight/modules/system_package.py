@@ -57,6 +57,7 @@ from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.claims import claims_on, claims_on_each
 from preflight.modules.support.content import content_at, put_content
 from preflight.modules.support.packages.files import header_of, identify
 from preflight.modules.support.packages.scripts import (
@@ -427,6 +428,7 @@ BUILTIN = Builtin(
     bind_packages,
     sources=("src",),
     category="software",
+    claims=claims_on_each("packages", claims_on("package", "name", "version")),
     ansible={"apt dnf yum package": "{packages: [mpv, git]}"},
     param_hints={
         "name": "write 'packages: [NAME, …]'",

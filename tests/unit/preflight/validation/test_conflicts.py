@@ -61,6 +61,7 @@ def test_destructive_conflict_is_an_error(problems, tasks):
         ([loop("cron: {name: n, schedule: '@daily', job: '{{ item }}'}")], "'job' of n"),
         ([loop(r"registry: {path: 'HKLM\A', values: {v: '{{ item }}'}}")], "'data' of v"),
         ([loop("hostname: {name: '{{ item }}'}")], "'name' of the machine"),
+        ([loop("system_package: {packages: [{name: a1, version: '{{ item }}'}]}", "[1, 2]")], "a1"),
         ([loop("winget_package: {packages: [{id: A.B, version: '{{ item }}'}]}")], "of A.B"),
     ],
 )
