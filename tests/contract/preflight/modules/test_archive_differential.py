@@ -67,7 +67,8 @@ async def test_unpacks_what_the_real_tools_unpack(bench, tmp_path, seed):
     strip = random.choice([0, 1, 1, 2]) if len(operands) == 1 else 0
     exclude = random.choice([[], [], ["*.log"], ["._*", "bin"]])
     is_zip = "zip" in packer
-    if is_zip and any(top.rglob("*\u0308*")):  # bsdtar, unlike unzip, would compose the accent
+    # Unlike unzip, bsdtar composes accents and splits at backslashes.
+    if is_zip and any({"\u0308", "\\"} & set(path.name) for path in top.rglob("*")):
         strip, exclude = 0, []
 
     expected = write_tree(tmp_path, {"expected": None}) / "expected"
@@ -84,6 +85,14 @@ async def test_unpacks_what_the_real_tools_unpack(bench, tmp_path, seed):
         with pytest.raises(ModuleError, match="no entries are left"):
             await bench.apply("archive", **args)
         return
-    await bench.apply("archive", **args)
+    try:
+        await bench.apply("archive", **args)
+    except ModuleError:  # deliberate: tar would let one entry overwrite another
+        depth = strip - (len(operands[0].rstrip("/").split("/")))
+        names = [path.relative_to(top).parts[depth:] for path in top.rglob("*")]
+        if depth < 1 or all(names.count(name) == 1 for name in names if name):
+            raise
+        assert not dest.exists()
+        return
     assert describe_tree(dest, 0o7777) == describe_tree(expected, 0o7777)
     assert bench.lines == []  # the target's own tools were used for remote_src
