@@ -194,7 +194,7 @@ async def disagreements(bench, seeds, vias, locate, **options):
                 actual = file.read_bytes() if file.exists() else None
                 file.unlink(missing_ok=True)
                 seen, left = scenario.seen[: len(requests)], list(file.parent.glob(".*"))
-                if any(target.startswith(b"//") for _, target, *_ in requests[:-1]):
+                if scenario.redirects and any(target.startswith(b"//") for _, target, *_ in seen):
                     seen = requests  # against RFC 3986, curl 7 resolves from a single slash
                 if (actual, seen, left, bool(error)) != (expected, requests, [], expected is None):
                     details = f"same file: {actual == expected}, left: {left}, error: {error}"

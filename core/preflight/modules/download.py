@@ -23,6 +23,7 @@ user agent is `preflight`. These differences are deliberate:
 - `headers` and credentials never follow a redirect to another host, port or scheme.
 - Without `checksum`, a redirect from HTTPS to HTTP is refused, and an HTML page that is saved under
   another extension gives a warning.
+- Relative redirects follow RFC 3986 where curl does not, as in a path that starts with `//`.
 - Only the statuses 200 and 203 deliver a file.
 - A file that the server sends with `Content-Encoding: gzip` is fetched again and unpacked, and
   other compressions are refused. It stays as sent if that matches `checksum`. Without one, it stays
@@ -60,6 +61,12 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.claims import content_claims
 from preflight.modules.support.content import content_at, put_content
+from preflight.modules.support.downloads import (
+    ControllerSpool,
+    Download,
+    Spool,
+    TargetSpool,
+)
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import PathState, expect_file, expect_writable
 from preflight.modules.support.params import (
@@ -81,12 +88,6 @@ from preflight.modules.support.target_files import (
     open_staging_beside,
     remove_leftover,
     remove_staging,
-)
-from preflight.modules.support.transfer.downloads import (
-    ControllerSpool,
-    Download,
-    Spool,
-    TargetSpool,
 )
 from preflight.modules.support.transfer.scratch import shared_scratch
 from preflight.modules.support.transfer.staging import folders_of, staged_name
