@@ -12,7 +12,7 @@ from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_error, print_json
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import one_line, plain
 
 _MAX_MODULE_WIDTH = 40  # a longer action name does not widen the column
 
@@ -69,7 +69,7 @@ def _line(
     """Format a task or an action, indented by its depth."""
     depth = task.key.count("/") if outer is not None else 0
     tail = f"  ({'; '.join(notes)})" if notes else ""
-    return f"  {number:>3}  {kind:<14} {'  ' * depth}{plain(task.name)}{plain(tail)}"
+    return f"  {number:>3}  {kind:<14} {'  ' * depth}{plain(task.name)}{one_line(tail)}"
 
 
 def _notes(task: TaskSpec | Action, outer: Action | None) -> list[str]:

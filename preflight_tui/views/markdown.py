@@ -67,7 +67,7 @@ def _target_list(names: Sequence[str]) -> str:
 
 
 def _warning_text(warning: RunWarning) -> str:
-    targets = f" on {_target_list(list(warning.targets))}" if warning.targets else ""
+    targets = f" on {_target_list(sorted(warning.targets))}" if warning.targets else ""
     text = ": ".join(filter(None, [warning.task_name, warning.text, one_line(warning.detail)]))
     return f"\n**warning**{targets}: {escape(text)}\n"
 

@@ -54,7 +54,7 @@ def param_lines(
     else:
         lines.append(label("defined in", [(format_location(source), "")]))
         lines += [label("", [(warning, "warning")])] if warning else []
-        lines += [label("when", [(plain(condition), "")]) for condition in source.when]
+        lines += [label("when", [(one_line(condition), "")]) for condition in source.when]
         if source.tags:
             lines.append(label("tags", [(plain(", ".join(source.tags)), "")]))
     return [*lines, [], *_params(started, is_recorded=source is not None)]

@@ -24,7 +24,7 @@ class RunWarning(msgspec.Struct, kw_only=True):
 
     def describe(self, max_names: int = _MAX_NAMES) -> str:
         """Return the targets, the task and the text as one unsanitized line."""
-        targets = join_truncated(list(self.targets), max_names)
+        targets = join_truncated(sorted(self.targets), max_names)
         return ": ".join(filter(None, [targets, self.task_name, self.text]))
 
 

@@ -46,7 +46,7 @@ def test_junit_has_a_case_for_each_task(preflight):
     assert (root.get("tests"), root.get("failures")) == ("2", "1")
     good, bad = root.iter("testcase")
     assert (good.get("name"), good.get("classname")) == ("Good", "localhost")
-    assert bad.get("name") == "Bad <&> \ufffd"
+    assert bad.get("name") == "Bad <&> \\x01"
     assert "words" in bad.find("failure").text
 
 

@@ -60,7 +60,7 @@ import re
 import shlex
 import signal
 from collections.abc import Iterator
-from typing import Annotated
+from typing import Annotated, cast
 
 import msgspec
 from msgspec import Meta
@@ -86,7 +86,6 @@ from preflight.modules.support.trial import Machine, Trial
 from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.values import as_map
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
@@ -310,7 +309,8 @@ def lint_command(task: TaskSpec) -> Iterator[str]:
         guard = "unless" if task.module == "shell" else "check_script"
         message = f"creates: {creates!r} is a literal path, so * is not expanded"
         yield f"{message}: write {guard!r} for a pattern"
-    for name, value in (as_map(task.params.get("env")) or {}).items():
+    env = task.params.get("env")
+    for name, value in cast("dict[object, object]", env).items() if isinstance(env, dict) else ():
         own_name = re.escape(str(name))
         if match := re.search(rf"\$(env:|\{{)?{own_name}\b\}}?|%{own_name}%", str(value)):
             yield f"env: {match[0]} is not expanded in {name}: write {{{{ env.{name} }}}}"

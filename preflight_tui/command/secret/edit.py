@@ -6,14 +6,24 @@ import os
 import shlex
 import signal
 import subprocess
+import tempfile
 from argparse import ArgumentParser, Namespace
+from collections.abc import Generator
+from contextlib import contextmanager
 from pathlib import Path
 
 from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.secrets.store import SecretStore
-from preflight_tui.command.secret.private_directory import private_directory
 from preflight_tui.command.shared.printing import print_error, print_line
 from preflight_tui.command.shared.prompts import prompt_hidden
+
+# The script waits for EOF on stdin, which arrives when this process exits.
+_GUARD_SCRIPT = """
+folder=$(mktemp -d "$1/preflight-secret-XXXXXX") || exit
+printf '%s\\n' "$folder"
+read -r _
+rm -rf -- "$folder"
+"""
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -30,7 +40,7 @@ def run(args: Namespace) -> int:
         raise ConfigError(store.vault.not_found_message(args.name))
     old = store.vault.read(args.name)
     store.check_writable(args.name)
-    with private_directory() as folder:
+    with _private_directory() as folder:
         file = folder / store.vault.path(args.name).stem
         file.write_bytes(old)
         code = _edit(file)
@@ -72,3 +82,30 @@ def _edit(file: Path) -> int:
 def _strip_added_newline(old: bytes, new: bytes) -> bytes:
     """Strip the trailing newline that editors add, unless the value had one before."""
     return new if old.endswith(b"\n") else new.removesuffix(b"\n")
+
+
+@contextmanager
+def _private_directory() -> Generator[Path]:
+    """Yield a directory that only the user can read, in memory where possible.
+
+    A guard process removes it. The guard has its own session, so it survives a kill or hangup.
+    """
+    if os.name == "nt":
+        raise ConfigError("secret edit is not available on Windows: use secret encrypt instead")
+    base = next((path for path in _tmpfs_directories() if os.access(path, os.W_OK | os.X_OK)), None)
+    with subprocess.Popen(
+        ["/bin/sh", "-c", _GUARD_SCRIPT, "sh", base or tempfile.gettempdir()],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        start_new_session=True,
+        bufsize=0,
+    ) as guard:
+        folder = guard.stdout.readline() if guard.stdout is not None else b""
+        if not folder:
+            raise ConfigError("cannot create a temporary directory: set TMPDIR to a writable one")
+        yield Path(os.fsdecode(folder[:-1]))
+
+
+def _tmpfs_directories() -> list[str]:
+    runtime = os.environ.get("XDG_RUNTIME_DIR", "")
+    return [path for path in (runtime, "/dev/shm") if path and os.path.isdir(path)]

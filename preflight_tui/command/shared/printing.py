@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import shutil
 import sys
+import textwrap
 from argparse import Namespace
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import cast
 
@@ -13,10 +14,16 @@ import msgspec
 
 from preflight.events import to_json
 from preflight.events.escaping import escape_controls
-from preflight_tui.command.shared.table_layout import GAP, TIME_COLUMNS, fit, wrap_last_column
-from preflight_tui.views.cells import cell_width, padded
+from preflight_tui.views.cells import abbreviate, cell_width, fit_width, padded
 from preflight_tui.views.sanitize import one_line, plain
 
+_TIME_COLUMNS = ("started", "at")
+"""The columns that hold timestamps such as ``2026-12-22 08:34:48``."""
+
+_GAP = "  "
+_NEVER_TRUNCATED = (*_TIME_COLUMNS, "status")
+_MIN_PROSE_WIDTH = 20
+_MIN_WIDTH = 8  # a narrower column is unreadable
 _PROSE_COLUMNS = ("description", "message", "error", "problem")
 
 
@@ -28,13 +35,13 @@ def print_table(names: Sequence[str], rows: Iterable[Sequence[str]], *, wrap: bo
     max_width = terminal_width()
     sanitizers = [one_line if name in _PROSE_COLUMNS else plain for name in names]
     sanitized = [[clean(cell) for clean, cell in zip(sanitizers, row, strict=True)] for row in rows]
-    lines = fit(
-        names, wrap_last_column(names, sanitized, max_width) if wrap else sanitized, max_width
+    lines = _fit(
+        names, _wrap_last_column(names, sanitized, max_width) if wrap else sanitized, max_width
     )
     widths = [max(map(cell_width, cells)) for cells in zip(*lines, strict=True)]
     for line in lines:
         cells = (padded(cell, width) for cell, width in zip(line, widths, strict=True))
-        print(GAP.join(cells).rstrip())
+        print(_GAP.join(cells).rstrip())
 
 
 def terminal_width() -> int:
@@ -62,7 +69,7 @@ def print_records(rows: list[dict[str, object]], args: Namespace) -> None:
 def _cell(name: str, value: object) -> str:
     if isinstance(value, list):
         return ", ".join(map(str, cast("list[object]", value)))
-    if name in TIME_COLUMNS and value:
+    if name in _TIME_COLUMNS and value:
         return datetime.fromisoformat(str(value)).astimezone().strftime("%Y-%m-%d %H:%M:%S")
     return "" if value is None else str(value)
 
@@ -75,3 +82,84 @@ def print_line(text: str = "") -> None:
 def print_error(message: str) -> None:
     """Print one line to stderr, with its control characters escaped."""
     print(escape_controls(message), file=sys.stderr)
+
+
+def _fit(names: Sequence[str], rows: Sequence[Sequence[str]], max_width: int) -> list[list[str]]:
+    """Return the header and the rows, fitted to ``max_width`` cells.
+
+    The first column, times and statuses stay intact. The widest of the others are truncated. If
+    that is not enough, columns are dropped from the right and the header ends with an ellipsis.
+    """
+    columns = {name: [_heading(name), *cells] for name, *cells in zip(names, *rows, strict=True)}
+    first = names[0]
+    if _width(columns) > max_width:
+        columns = {
+            name: cells for name, cells in columns.items() if name == first or any(cells[1:])
+        }
+        for name in set(_TIME_COLUMNS) & set(columns):
+            columns[name][1:] = map(_short_time, columns[name][1:])
+    suffix = ""
+    while (truncated := _truncate_columns(columns, max_width - len(suffix))) is None:
+        others = [name for name in columns if name not in (first, *_NEVER_TRUNCATED)]
+        if not others:
+            break
+        del columns[others[-1]]
+        suffix = " …"
+    result = [*(truncated or columns).values()]
+    result[-1][0] += suffix
+    return [list(line) for line in zip(*result, strict=True)]
+
+
+def _wrap_last_column(
+    names: Sequence[str], rows: Sequence[Sequence[str]], max_width: int
+) -> list[Sequence[str]]:
+    """Wrap the last column onto continuation rows."""
+    other_width = sum(
+        max(map(len, cells)) + len(_GAP) for cells in [*zip(names, *rows, strict=True)][:-1]
+    )
+    longest = max(len(row[-1]) for row in rows) if rows else 0
+    if not _MIN_PROSE_WIDTH <= max_width - other_width < longest:
+        return [*rows]
+    result: list[Sequence[str]] = []
+    for *cells, prose in rows:
+        first, *continuation = textwrap.wrap(prose, max_width - other_width) or [""]
+        result.append([*cells, first])
+        result += [[*("" for _ in cells), line] for line in continuation]
+    return result
+
+
+def _heading(name: str) -> str:
+    """Return the heading for a column name."""
+    return name.replace("_", " ").upper()
+
+
+def _truncate_columns(
+    columns: Mapping[str, list[str]], max_width: int
+) -> dict[str, list[str]] | None:
+    """Truncate the widest columns to fit, or return ``None`` if they would get too narrow."""
+    widths = {name: max(map(cell_width, cells)) for name, cells in columns.items()}
+    truncatable = [name for name in [*columns][1:] if name not in _NEVER_TRUNCATED]
+    for _ in range(_width(columns) - max_width):
+        widest = max(truncatable, key=widths.__getitem__, default="")
+        if widths.get(widest, 0) <= _MIN_WIDTH:
+            return None
+        widths[widest] -= 1
+    return {name: _truncate_cells(name, cells, widths[name]) for name, cells in columns.items()}
+
+
+def _truncate_cells(name: str, cells: list[str], width: int) -> list[str]:
+    """Truncate cells at the end, or elsewhere if that keeps different names distinct."""
+    truncated = [fit_width(cell, width).rstrip() for cell in cells]
+    ambiguous = len(set(truncated)) < len(set(cells))
+    return abbreviate(cells, width) if ambiguous and name != "description" else truncated
+
+
+def _width(columns: Mapping[str, list[str]]) -> int:
+    widest = (max(map(cell_width, cells)) for cells in columns.values())
+    return sum(widest) + len(_GAP) * (len(columns) - 1)
+
+
+def _short_time(text: str) -> str:
+    """Shorten a timestamp like ``ls --time-style=iso``: drop the current year, or else the time."""
+    year = datetime.now().astimezone().strftime("%Y-")
+    return text[5:16] if text.startswith(year) else text[:10]
