@@ -183,7 +183,7 @@ async def test_a_machine_without_powershell_lacks_a_prerequisite(
     [
         ({}, "either script or file"),
         ({"script": "a", "file": "b"}, "either script or file"),
-        ({"script": ""}, "must be a non-empty script"),
+        ({"script": ""}, "set either script or file"),
         ({"script": "a", "env": {"A-B": "c"}}, "not a valid variable name"),
         ({"script": "a", "args": "b"}, "must be a list"),
         ({"script": "a", "creates": "~/x"}, "which are not expanded"),

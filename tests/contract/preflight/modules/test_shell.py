@@ -124,9 +124,9 @@ async def test_reports_missing_working_dir(bench: Workbench) -> None:
     [
         ({}, "set either script or cmd"),
         ({"cmd": "x", "script": "y"}, "set either script or cmd"),
-        ({"script": ""}, "a non-empty script"),
+        ({"script": ""}, "set either script or cmd"),
         ({"script": "x\0"}, "NUL"),
-        ({"cmd": ""}, "must be an executable"),
+        ({"cmd": ""}, "set either script or cmd"),
         ({"cmd": "x", "args": "a b"}, "must be a list"),
         ({"cmd": "x", "env": {"A-B": "c"}}, "not a valid variable name"),
         ({"cmd": "x\0"}, "NUL"),
