@@ -8,7 +8,7 @@ from preflight.engine.doctor import modules
 from preflight.engine.doctor.operations import Operations
 from preflight.engine.doctor.report import Report
 from preflight.errors import ModuleError
-from preflight.modules import service
+from preflight.modules import BUILTINS, service
 from preflight.project.inventory.hosts import Host
 from tests.support.doctor import steps
 from tests.support.vm import SHARED_VM
@@ -198,8 +198,8 @@ def test_linux_updates_reschedules_running_timers_in_one_reviewed_run(vm, projec
 
 async def test_doctor_tries_a_throwaway_unit(vm, bench, monkeypatch):
     machine, report = Operations(bench.ctx.target), Report(Host(name="vm"))
-    trials = [trial for trial in modules.trials_for(machine, "") if trial.module == "service"]
-    monkeypatch.setattr(modules, "trials_for", lambda *_: trials)  # the others need no VM
+    needed = {"service": service.BUILTIN, "file": BUILTINS["file"]._replace(trial=None)}
+    monkeypatch.setattr(modules, "BUILTINS", needed)  # the other trials need no VM
     await machine.test_elevation("")
     await modules.try_modules(machine, report, 300)
     assert steps(report, "ok") == ["module service"], report.results
