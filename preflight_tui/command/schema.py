@@ -8,9 +8,11 @@ from typing import cast
 
 from preflight.modules import BUILTINS
 from preflight.project.inventory.loader import RawProject
+from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook, RawTask
 from preflight.project.schema import schema_of
-from preflight_tui.command.shared.manual import key_descriptions, summary
+from preflight_tui.command.shared.manual import key_descriptions, without_links
+from preflight_tui.command.shared.module_reference import Param, params_of, summary
 from preflight_tui.command.shared.printing import print_json
 
 _Schema = dict[str, object]
@@ -75,12 +77,24 @@ def _task_schema() -> _Schema:
     """Return the schema of a task, with a property for each built-in module."""
     schema = _with_descriptions(schema_of(RawTask), "tasks")
     for name, builtin in BUILTINS.items():
-        module_schema = _with_descriptions(schema_of(builtin.params), name)
+        module_schema = schema_of(builtin.params)
+        _describe_params(module_schema, params_of(builtin.params))
         module_schema["properties"] = {
             key: _or_template(child) for key, child in _properties(module_schema).items()
         }
         _properties(schema)[name] = {"description": summary(name), **module_schema}
     return schema
+
+
+def _describe_params(schema: _Schema, params: list[Param]) -> None:
+    """Add the descriptions of params to the schema of a map, or of whatever holds such maps."""
+    for param in params:
+        if (child := _properties(schema).get(param.name)) is not None:
+            child["description"] = without_links(param.description)
+            _describe_params(child, param.fields)
+    for nested in (*as_list(schema.get("anyOf")), schema.get("items")):
+        if entry := as_dict(nested):
+            _describe_params(entry, params)
 
 
 def _with_descriptions(schema: _Schema, section: str) -> _Schema:

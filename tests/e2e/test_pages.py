@@ -34,7 +34,7 @@ EXCLUDED = {
     r"preflight \w+ kiosk.yml.*": "changes a whole system; see vm/test_tutorial.py",
     r"uv (sync|run pytest)": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
-    r"python -m preflight_tui.console.keys.page": "modifies the checkout",
+    r"python -m preflight_tui\S+\.(page|module_reference)": "modifies the checkout",
     r"python (tests/bench/|-m tests\.bench\.).*": "slow benchmark",
     r"preflight plugin verify PATH( --params ('.*/srv/x.*'|params.yml --strict))?": (
         "takes 10 s: run once, with the params of write-a-plugin.md"

@@ -88,7 +88,7 @@ def _stop_at_reboots(playbook: Playbook) -> Playbook:
     """Make each ``reboot`` task wait for background tasks, and stop the run when it fails."""
     tasks = [
         replace(task, barrier=True, background=False, ignore_errors=False, retries=0)
-        if task.module == "reboot"
+        if task.module in BUILTINS and BUILTINS[task.module].in_bundle is not None
         else task
         for task in playbook.tasks
     ]

@@ -21,7 +21,6 @@ from preflight.interfaces.sources import DIGESTS
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.by_runtime import EVERYWHERE
-from preflight.modules.support.elevation import needs_elevation
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache
@@ -147,7 +146,7 @@ def module_inputs(
 
 def _needs_elevation(module: str, args: Args) -> bool:
     rule = BUILTINS[module].elevation
-    return needs_elevation(module, args) if rule is None else rule.applies(args)
+    return rule is not None and rule.applies(args)
 
 
 class ModuleSet:

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator
 
 import yaml
 
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import PROCESSORS, Host
-from preflight.project.nested import KeyPath, as_list, texts_in
+from preflight.project.nested import KeyPath, texts_in
 from preflight.project.parsing.source import PLAIN, Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import BACKSLASH_HINT
-from preflight.project.playbook.model import COMMAND_MODULES, Action, Playbook, TaskSpec, actions_of
+from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.templating.scope import REFERENCE
 
 # "C:\temp" and "\\nas\films" in double quotes, where \t is a tab and \f a form feed.
@@ -25,8 +25,6 @@ _LOST_BACKSLASH = re.compile(
 )
 _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s)")
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
-_SHELL_VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
-_SHELLS = re.compile(r"(.*/)?(\w*sh|busybox|env|envsubst)")
 _ADDRESS_NAME = re.compile(
     r"(ip|host|ansible_host|((ip|host)[ _-]?)?add?r(esse?|ess)?)", re.IGNORECASE
 )
@@ -34,7 +32,6 @@ _ADDRESS = re.compile(r"\d{1,3}(\.\d{1,3}){3}")
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
 _SETTING = re.compile(r"\s*([\w.-]+\s*=.*|\[.*\]|)")
 _CURLY_QUOTED = re.compile("[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]")
-_SERVICE_ACCOUNT = re.compile(r"(?i)(nt ?authority\\)?(system|(local|network) ?service)")
 _FACT_VALUES = {
     "family": ("windows", "linux", "darwin", "unknown"),
     "package_manager": ("apt", "dnf"),
@@ -61,8 +58,6 @@ def lint_playbook(
         yield from map(task.problem, _lost_backslashes([task.params, *inputs]))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
             yield from map(task.problem, lint(task))
-        else:
-            yield from map(task.problem, _param_warnings(task.module, task.params))
 
 
 def _argument_texts(step: TaskSpec | Action) -> Iterator[str]:
@@ -101,34 +96,6 @@ def _lost_backslashes(value: object) -> Iterator[str]:
     """Warn about the first Windows path whose backslashes YAML treated as escapes."""
     if path := next(filter(_LOST_BACKSLASH.search, texts_in(value)), ""):
         yield f"{path!r} has lost its backslashes: {BACKSLASH_HINT}"
-
-
-def _param_warnings(module: str, params: Mapping[str, object]) -> Iterator[str]:
-    """Warn about the pitfalls of individual built-in modules."""
-    is_present = params.get("ensure") != "absent"
-    if module in COMMAND_MODULES and "*" in str(params.get("creates")):
-        message = f"creates: {params['creates']!r} is a literal path, so * is not expanded"
-        yield f"{message}: write 'unless' for a pattern"
-    if module == "shell" and not _SHELLS.fullmatch(str(params.get("cmd"))):
-        for arg in as_list(params.get("args")):
-            if match := _SHELL_VARIABLE.match(str(arg)):  # Preflight 1.0 expanded these over SSH
-                hint = f"write {{{{ env.{match[1]} }}}}"
-                yield f"args: {arg!r} is not expanded, because no shell runs: {hint}"
-    elif module == "file":
-        content = str(params.get("content"))
-        if content.endswith("\\n") and "\n" not in content:
-            yield "content ends with a literal \\n: use double quotes for a newline"
-    elif module == "scheduled_task" and is_present:
-        account = str(params.get("run_as", "")).strip()
-        needs_session = "{{" not in account and not _SERVICE_ACCOUNT.fullmatch(account)
-        if needs_session and params.get("trigger", "startup") == "startup":
-            message = "trigger startup fires before anyone signs in, so a user's task does not run"
-            yield f"{message}: set run_as: SYSTEM, or trigger: onlogon with run_as"
-    elif module == "firewall_rule" and is_present:
-        is_outbound = params.get("direction") == "outbound"
-        if is_outbound and params.get("ports") and "remote_ports" not in params:
-            message = "ports are local, and an outbound connection usually has a random local port"
-            yield f"{message}: set remote_ports to match the destination"
 
 
 def _fact_value_hint(fact: str, value: str) -> str:

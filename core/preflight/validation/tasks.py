@@ -26,9 +26,6 @@ from preflight.system.paths import case_hint, expand_user
 from preflight.validation.conflicts import find_conflicts
 from preflight.validation.prerender import Prerenderer
 
-# Plugins may create files too.
-_FILE_CREATORS = frozenset({"shell", "powershell", "file", "download", "archive", "symlink"})
-
 
 @pause_collector()
 def known_param_problems(
@@ -68,7 +65,7 @@ def known_param_problems(
                 problems += [*_param_problems(task), *_partial_param_problems(task)]
             if runs and not (has_local_target and may_create_files):
                 problems += _missing_sources(task, playbook.path.parent)
-            may_create_files = may_create_files or task.module in _FILE_CREATORS
+            may_create_files = may_create_files or BUILTINS[task.module].creates_files
             continue
         may_create_files = True
         if runs:

@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from preflight.errors import Problem
+from preflight.modules import BUILTINS
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import Playbook
-
-_COMMON_MODULES = (
-    *("directory", "file", "powershell", "reboot", "service"),
-    *("shell", "system_package", "user", "wait"),
-)
 
 ModuleKind = Callable[[str], str | None]
 """Returns ``builtin``, ``plugin`` or ``None`` for a module name."""
@@ -29,8 +25,7 @@ def unknown_modules(
     for task in playbook.tasks:
         if kinds[task.module] is None:
             others = [name for name, kind in kinds.items() if kind]
-            common = [name for name in _COMMON_MODULES if kind_of(name)]
-            hint = explain_missing(task.module, did_you_mean(task.module, [*common, *others]))
+            hint = explain_missing(task.module, did_you_mean(task.module, [*BUILTINS, *others]))
             problems.append(task.problem(f"unknown module {task.module!r}{hint}"))
     return problems
 

@@ -14,6 +14,7 @@ from preflight.project.actions.remote import is_remote
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.suggest import did_you_mean
+from preflight.project.playbook.ansible import VARIABLE_HINTS
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, action_chain, actions_of
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import mentioned_names, texts_of
@@ -93,6 +94,8 @@ def _quoting_hint(when: object, name: str) -> str:
 def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable[str]) -> str:
     """Suggest a similar variable, input or loop variable."""
     *parents, last = name.split(".")
+    if hint := VARIABLE_HINTS.get(name.partition(".")[0]):
+        return f": {hint}"
     if parents == ["inputs"]:
         return f": refer to an input directly, as {{{{ {last} }}}}"
     if parents == ["secrets"]:

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 _HIDDEN = re.compile(r"^!\[.*\]\(.*\)\n\n|^<!--.*-->\n\n?", re.MULTILINE)  # images and comments
-_LINK = re.compile(r"\[([^\]]+)\]\([^)]+\)")
+_LINK = re.compile(r"\[([^\]]+)\]\([^)\s$]+\)")  # not PowerShell's [bool](Get-Thing $name)
 _PARTS = re.compile(
     r"^$"
     r"|^ *```(?s:.*?)^ *```$"
@@ -100,10 +100,9 @@ def look_up(terms: str) -> str:
     return _format_sections((section, text) for section, text in matches if text)
 
 
-def summary(name: str) -> str:
-    """Return the first sentence of a section."""
-    (text,) = [section.text for section in _sections() if name in section.names]
-    return re.split(r"[.:]\s", text, maxsplit=1)[0].replace("\n", " ").rstrip(".") + "."
+def without_links(markdown: str) -> str:
+    """Replace each link with its text."""
+    return _LINK.sub(r"\1", markdown)
 
 
 def key_descriptions(name: str) -> dict[str, str]:
@@ -125,7 +124,7 @@ def _folder() -> Traversable:
 
 def _sections_of(page: str) -> Iterator[Section]:
     source = (_folder() / f"{page}.md").read_text(encoding="utf-8")
-    text = _LINK.sub(r"\1", _HIDDEN.sub("", source))
+    text = without_links(_HIDDEN.sub("", source))
     titles: tuple[str, ...] = ()
     lines: list[str] = []
     is_code = False

@@ -10,20 +10,22 @@ import inspect
 import json
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from itertools import pairwise
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, get_args
 
 import msgspec
 from msgspec import inspect as types
 
 from preflight.modules import BUILTINS, reference_text
-from preflight.modules.support.builtin import Builtin
+from preflight.modules.support.builtin import Builtin, Category
 from preflight.modules.support.by_runtime import EVERYWHERE, WINDOWS
+from preflight.project.playbook.ansible import equivalents
 
 COMMAND = "python -m preflight_tui.command.shared.module_reference"
 _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
+_BLOCK = re.compile(r"<!-- generated: (\w+) -->.*?<!-- end -->", re.DOTALL)
 _TYPE_NAMES: dict[type[types.Type], str] = {
     types.StrType: "text",
     types.IntType: "number",
@@ -135,10 +137,15 @@ def _param_tables(heading: str, params: list[Param]) -> Iterator[str]:
             yield from _param_tables(f"field of `{param.name}`", param.fields)
 
 
-def _requirements(builtin: Builtin) -> str:
+def _platforms(builtin: Builtin) -> str:
     runtimes = builtin.requires.runtimes
-    platforms = "Windows" if WINDOWS in runtimes else "POSIX"
-    lines = [f"Targets: {'POSIX and Windows' if runtimes == EVERYWHERE else platforms}."]
+    if runtimes == EVERYWHERE:
+        return "POSIX and Windows"
+    return "Windows" if WINDOWS in runtimes else "POSIX"
+
+
+def _requirements(builtin: Builtin) -> str:
+    lines = [f"Targets: {_platforms(builtin)}."]
     if builtin.requires.root:
         lines.append("Needs [root](../playbooks.md#root-rights-with-sudo-become) on POSIX.")
     if builtin.elevation is not None:
@@ -153,10 +160,65 @@ def _table(headings: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:
     )
 
 
+def _link(module: str) -> str:
+    return f"[{module}](modules/{module}.md)"
+
+
+def _index() -> str:
+    categories = get_args(Category)
+    names = sorted(BUILTINS, key=lambda name: (categories.index(BUILTINS[name].category), name))
+    rows = (
+        (BUILTINS[name].category, _link(name), _platforms(BUILTINS[name]), summary(name))
+        for name in names
+    )
+    return _table(("for", "module", "targets", "what it does"), rows)
+
+
+def _links(include: Callable[[Builtin], bool]) -> str:
+    return ",\n".join(_link(name) for name in sorted(BUILTINS) if include(BUILTINS[name])) + "."
+
+
+def _grouped(heading: str, describe: Callable[[Builtin], str | None]) -> str:
+    """Return a table with one row for the modules that have the same description."""
+    groups: dict[str, list[str]] = {}
+    for name in sorted(BUILTINS):
+        if description := describe(BUILTINS[name]):
+            groups.setdefault(" ".join(description.split()), []).append(_link(name))
+    return _table(("module", heading), ((", ".join(links), text) for text, links in groups.items()))
+
+
+def _ansible_modules() -> str:
+    choices: dict[str, list[str]] = {}
+    for name, builtins in sorted(equivalents(BUILTINS).items()):
+        cell = ", or ".join(f"{_link(module)}: `{params}`" for module, params in builtins.items())
+        choices.setdefault(cell, []).append(f"`{name}`")
+    return _table(
+        ("Ansible", "here"), ((", ".join(names), cell) for cell, names in choices.items())
+    )
+
+
+_BLOCKS: dict[str, Callable[[], str]] = {
+    "modules": _index,
+    "root": lambda: _links(lambda builtin: builtin.requires.root),
+    "batched": lambda: _links(lambda builtin: builtin.requires.batchable),
+    "elevation": lambda: _grouped("needs elevation", lambda it: it.elevation and it.elevation.when),
+    "trials": lambda: _grouped("resource", lambda it: it.trial and it.trial.__doc__),
+    "ansible": _ansible_modules,
+}
+
+
+def _fill_block(block: re.Match[str]) -> str:
+    return f"<!-- generated: {block[1]} -->\n\n{_BLOCKS[block[1]]()}\n\n<!-- end -->"
+
+
 def generated_pages(docs: Path) -> dict[Path, str]:
     """Return the correct text of each page in ``docs`` that is generated, wholly or in part."""
-    declared = [name for name, builtin in BUILTINS.items() if builtin.category]
-    return {docs / "modules" / f"{name}.md": page(name) for name in declared}
+    pages = {docs / "modules" / f"{name}.md": page(name) for name in BUILTINS}
+    for path in docs.glob("*.md"):
+        text, count = _BLOCK.subn(_fill_block, path.read_text(encoding="utf-8"))
+        if count:
+            pages[path] = text
+    return pages
 
 
 def main() -> int:

@@ -22,7 +22,6 @@ from preflight_tui.command.shared.module_reference import (
 )
 
 DOCS = Path(__file__).parents[3] / "docs"
-MODULES = [name for name, builtin in BUILTINS.items() if builtin.category]
 
 
 def problems_of(folder: Path, tasks: str) -> list[str]:
@@ -54,27 +53,27 @@ def test_generated_pages_are_current() -> None:
     assert {path.stem for path in (DOCS / "modules").iterdir()} == set(BUILTINS)
 
 
-@pytest.mark.parametrize("name", MODULES)
+@pytest.mark.parametrize("name", BUILTINS)
 def test_module_and_params_are_described(name: str) -> None:
     assert re.fullmatch(r"[A-Z]\w+s\b.*\.", summary(name)), "begin like 'Sets the time zone.'"
     assert "``" not in reference_text(name).replace("```", ""), "write Markdown"
     assert list(undescribed(params_of(BUILTINS[name].params))) == []
 
 
-@pytest.mark.parametrize("name", MODULES)
+@pytest.mark.parametrize("name", BUILTINS)
 def test_examples_are_valid(tmp_path: Path, name: str) -> None:
     examples = re.findall(r"^```yaml\n(.*?)^```", reference_text(name), re.MULTILINE | re.DOTALL)
     assert any(f" {name}:" in example for example in examples), "the docstring needs an example"
     assert problems_of(tmp_path, "".join(examples)) == []
 
 
-@pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].ansible])
+@pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].ansible])
 def test_ansible_hints_are_valid_tasks(tmp_path: Path, name: str) -> None:
     for params in BUILTINS[name].ansible.values():
         assert problems_of(tmp_path, f"- {name}: {params}\n") == []
 
 
-@pytest.mark.parametrize("name", [name for name in MODULES if BUILTINS[name].trial])
+@pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].trial])
 def test_trial_is_described_and_has_valid_params(name: str) -> None:
     make_trial = BUILTINS[name].trial
     assert make_trial.__doc__

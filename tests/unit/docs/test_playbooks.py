@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from preflight.engine.preparation import try_prepare
-from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import RawProject
 from preflight.project.playbook.raw import RawPlaybook, RawTask
@@ -18,12 +17,10 @@ from tests.support.command import preflight
 
 DOCS = Path(__file__).parents[3] / "docs"
 PAGE = (DOCS / "playbooks.md").read_text(encoding="utf-8")
-MODULES_PAGE = (DOCS / "modules.md").read_text(encoding="utf-8")
 
 
 def section(title: str) -> str:
-    pages = PAGE + MODULES_PAGE
-    match = re.search(rf"^#+ {re.escape(title)}\n(.*?)(?=^#|\Z)", pages, re.MULTILINE | re.DOTALL)
+    match = re.search(rf"^#+ {re.escape(title)}\n(.*?)(?=^#|\Z)", PAGE, re.MULTILINE | re.DOTALL)
     assert match is not None, f"there is no section {title}"
     return match[1]
 
@@ -31,12 +28,6 @@ def section(title: str) -> str:
 def rows(title: str) -> set[str]:
     cells = re.findall(r"^\| (`[^|]*) \|", section(title), re.MULTILINE)
     return {name for cell in cells for name in re.findall(r"`([^`]+)`", cell)}
-
-
-def test_modules_that_need_root_are_listed() -> None:
-    privileged = {name for name, builtin in BUILTINS.items() if builtin.requires.root}
-    text = section("Built-in modules").partition("need root")[0]
-    assert set(re.findall(r"`(\w+)`", text)) == privileged
 
 
 def test_every_key_of_a_task_is_explained() -> None:

@@ -8,7 +8,6 @@ from pathlib import Path
 from preflight.control import RunControl
 from preflight.engine.doctor.operations import Operations
 from preflight.engine.doctor.report import Report
-from preflight.engine.doctor.trials import trials_for
 from preflight.errors import ModuleError, PreflightError
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
@@ -23,12 +22,11 @@ async def try_modules(machine: Operations, report: Report, limit_s: float) -> No
     report.secrets.add(password)
     info = machine.target.info
     subject = Machine(machine.name, machine.windows, info.init, password, machine.path)
-    fallback = {trial.module: Trial(*trial[1:]) for trial in trials_for(machine, password)}
     untried: list[str] = []
     for name, builtin in BUILTINS.items():
         if info.runtime_kind not in builtin.requires.runtimes:
             continue
-        trial = builtin.trial(subject) if builtin.trial else fallback.get(name)
+        trial = builtin.trial(subject) if builtin.trial else None
         if trial is None:
             untried.append(name)
             continue

@@ -37,7 +37,7 @@ class Builtin(NamedTuple):
     """The sources that are rendered."""
     list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None
     """Makes the sources folders. Given one and ``exclude``, returns the names that are read."""
-    category: Category | None = None
+    category: Category = "system"
     """Its group in the manual's list of modules."""
     elevation: Elevation | None = None
     """The tasks that need administrator rights on Windows."""

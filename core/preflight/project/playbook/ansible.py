@@ -1,4 +1,7 @@
-"""Our equivalents of Ansible's modules and keywords, for error messages. See docs/ansible.md."""
+"""Our equivalents of Ansible's modules, keywords and variables, for error messages.
+
+Text between backticks in a hint is valid as it stands, which the tests check.
+"""
 
 from __future__ import annotations
 
@@ -13,62 +16,78 @@ def by_name(hints: Mapping[str, str]) -> dict[str, str]:
     return {name: hint for names, hint in hints.items() for name in names.split()}
 
 
+# The built-in modules declare the Ansible modules that they replace. These are the others.
 MODULE_HINTS = by_name(
     {
-        "acl": "use 'access' of 'file' or 'directory' on Windows",
-        "apt dnf yum": "use 'system_package'",
-        "assert fail": "use 'shell' with 'read_only' and 'failed_when'",
-        "auto_logon": "write 'uses: preflight/autologin'",
         "block": "blocks are not supported: move the tasks to an action and call it with 'uses'",
-        "blockinfile": "use 'file_line' with 'block'",
-        "chocolatey": "use 'chocolatey_package'",
-        "command raw script": "use 'shell' with 'cmd' and 'args'",
-        "copy": "use 'file' with 'src' or 'content', or 'sync' for a folder",
-        "cron": "write a file below /etc/cron.d with 'file'",
-        "debug": "to print a message, use 'shell' with cmd: echo",
-        "file": "use 'file', 'directory' or 'symlink'",
-        "firewalld ufw": "use 'firewall_rule'",
-        "get_url": "use 'download'",
-        "git": "write 'uses: preflight/git-sync', or preflight/linux-git-sync on Linux",
-        "import_playbook import_tasks include include_tasks": "use the playbook's 'import' list",
-        "import_role include_role": "call an action with 'uses'",
-        "lineinfile win_hosts": "use 'file_line'",
-        "optional_feature": "use 'windows_feature'",
-        "package": "use 'system_package' on Linux, or 'package' for a Windows installer",
-        "regedit": "use 'registry'",
-        "replace": "use 'file_line' with 'regex' and 'replace'",
-        "robocopy synchronize": "use 'sync'",
+        "git": (
+            "write `{uses: preflight/linux-git-sync, with: {repo: URL, dest: /srv/site}}`, "
+            "or preflight/git-sync on Windows"
+        ),
+        "import_playbook import_tasks include include_tasks": (
+            "move the tasks to an action and call it with 'uses', or list a playbook under "
+            "'import' to run it first"
+        ),
+        "import_role include_role": "make the role an action and call it with 'uses'",
+        "include_vars": "'import' a playbook that has only 'vars'",
+        "meta": "remove it; a task with 'on_change' runs at its position in the list",
+        "pause": "write `shell: {cmd: sleep, args: [5]}`, or use 'wait' for a port or a file",
         "set_fact": "define it in the playbook's 'vars', which may use registered results",
-        "slurp stat": "use 'shell' or 'powershell' with 'read_only' and 'register'",
-        "systemd systemd_service": "use 'service'",
-        "template": "use 'file' with 'content_template'",
-        "unarchive unzip": "use 'archive'",
-        "wait_for": "use 'wait'",
-        "win_shell": "use 'powershell'",
+        "setup": "remove it: facts are gathered automatically, such as facts.os.family",
+        "slurp": "write `{shell: {cmd: cat, args: [/etc/motd]}, read_only: true, register: motd}`",
+        "wait_for_connection": "remove it: 'reboot' waits itself, and --wait-for-targets before a run",
+    }
+)
+_NO_EQUIVALENT = "this Ansible module has no equivalent: use 'shell', 'powershell' or a plugin"
+_WITHOUT_EQUIVALENT = frozenset(
+    {
+        *("alternatives", "apt_key", "apt_repository", "debconf", "fetch", "find", "ini_file"),
+        *("known_hosts", "locale_gen", "modprobe", "mount", "pip", "snap", "sysctl", "uri"),
     }
 )
 KEYWORD_HINTS = by_name(
     {
-        "always rescue": "'ignore_errors: true' continues after a failure",
+        "always rescue": "write `ignore_errors: true` to continue after a failure",
         "any_errors_fatal": "run with --fail-fast",
-        "async poll": "'background: true' starts the next tasks while this one runs",
-        "become_flags become_method become_user": "'become' takes a map with 'user' and 'method'",
-        "check_mode": "'read_only: true' runs a command in dry runs too",
-        "delay": "'retries' backs off automatically",
-        "delegate_to local_action run_once": (
-            "tasks run on every selected target: choose them with -t"
+        "async poll": "write `background: true` to start the next tasks while this one runs",
+        "become_flags become_method become_user": "write `become: {user: kiosk}`",
+        "check_mode": "write `read_only: true` for a command that may run in dry runs too",
+        "delay": "remove it: the pause between 'retries' grows automatically",
+        "delegate_to local_action": "a task always runs on its target: use another playbook",
+        "gather_facts": "remove it: facts are gathered automatically, such as facts.os.family",
+        "handlers notify listen": (
+            "list the handler as a later task, whose 'on_change' names the tasks that trigger it"
         ),
-        "gather_facts": "facts are gathered automatically, such as facts.os.family",
-        "handlers notify": "use 'on_change' to run a task after others have changed",
         "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
-        "loop_control": "'loop_var' names the item, and 'index' is its position",
+        "loop with_items with_list": "write `for_each: [a, b]`",
+        "loop_control": "write `loop_var: film` beside 'for_each'; 'index' is the item's position",
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",
-        "roles": "call an action with 'uses' in a task",
-        "serial": "use 'throttle' on a task, or --concurrency for the run",
-        "until": "use 'retries' to repeat a failed task, or 'wait' to wait for a port or a file",
+        "remote_user": "set 'username' in the inventory",
+        "roles": "make each role an action and call it with 'uses' in a task",
+        "run_once": "choose one target, as in `when: target.name == 'lobby'`",
+        "serial": "write `throttle: 1` on a task, or run with --concurrency",
+        "until": "write `{retries: 3, failed_when: result.rc != 0}`, with the opposite condition",
         "vars_files": "'import' a playbook that has only 'vars'",
-        "with_dict": "use 'for_each' with the 'items' filter",
+        "with_dict": (
+            "write `for_each: '{{ vars.films | items }}'`; item[0] is the key and item[1] the value"
+        ),
+    }
+)
+VARIABLE_HINTS = by_name(
+    {
+        "ansible_architecture": "write `facts.os.arch`, which is amd64 or arm64",
+        "ansible_distribution": "write `facts.os.name`, which is in lower case on Linux",
+        "ansible_distribution_release": "write `facts.os.codename`",
+        "ansible_distribution_version": "write `facts.os.version`",
+        "ansible_env": "write `env`",
+        "ansible_facts": "write `facts`, whose names 'preflight facts' shows",
+        "ansible_host": "write `target.address`",
+        "ansible_hostname": "write `facts.hostname`",
+        "ansible_os_family": "write `facts.os.package_manager == 'apt'` to test for Debian's family",
+        "ansible_system": "write `facts.os.family`, which is linux, darwin or windows",
+        "group_names": "write `target.groups`",
+        "inventory_hostname": "write `target.name`",
     }
 )
 _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
@@ -96,11 +115,8 @@ def module_hint(key: str, builtins: Builtins) -> str:
             return f"use {'; or '.join(uses)}"
         if hint := MODULE_HINTS.get(candidate):
             return hint
-    if portable in builtins:
-        return f"use {portable!r}"
-    if is_qualified or portable != name:
-        return "this Ansible module has no equivalent: use 'shell', 'powershell' or a plugin"
-    return ""
+    is_module = is_qualified or portable != name or name in _WITHOUT_EQUIVALENT
+    return _NO_EQUIVALENT if is_module else ""
 
 
 def foreign_keys(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.modules.support.elevation import needs_elevation
+from preflight.modules import BUILTINS
 
 
 @pytest.mark.parametrize(
@@ -34,4 +34,5 @@ from preflight.modules.support.elevation import needs_elevation
 def test_depends_on_the_params(module, args, expected, monkeypatch):
     monkeypatch.setenv("SYSTEMROOT", r"C:\Windows")
     monkeypatch.setenv("PROGRAMFILES", r"C:\Program Files")
-    assert needs_elevation(module, args) is expected
+    rule = BUILTINS[module].elevation
+    assert (rule is not None and rule.applies(args)) is expected
