@@ -229,4 +229,7 @@ BUILTIN = Builtin(
         "acl": r"{path: 'C:\Exhibit', access: {Users: modify}}",
     },
     trial=_trial,
+    param_hints={
+        "state": "remove it, or write `ensure: absent`",
+    },
 )

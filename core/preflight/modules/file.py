@@ -403,7 +403,10 @@ BUILTIN = Builtin(
         "file": "{dest: /etc/motd, ensure: absent}",
         "acl": r"{dest: 'C:\Exhibit\player.ini', access: {Users: modify}}",
     },
-    param_hints={"force": "write 'create_only: true' for force: false"},
+    param_hints={
+        "state": "write `ensure: absent`, or use the module 'directory' or 'symlink'",
+        "force": "write 'create_only: true' for force: false",
+    },
     trial=_trial,
     creates_files=True,
 )

@@ -358,6 +358,9 @@ BUILTIN = Builtin(
         "win_hosts": r"{path: 'C:\Windows\System32\drivers\etc\hosts', line: 192.0.2.10 films}",
     },
     param_hints={
+        "insertafter": "write `after: '[all]'`, with * instead of a regular expression",
+        "insertbefore": "write `before: exit 0`, with * instead of a regular expression",
+        "create": "remove it: a missing file is created",
         "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'",
         "firstmatch": "write 'match: first'",
     },

@@ -235,4 +235,9 @@ BUILTIN = Builtin(
     lint=_lint,
     ansible={"firewall_rule ufw firewalld": "{name: Web, ports: 80, protocol: tcp}"},
     trial=_trial,
+    param_hints={
+        "localport": "write `ports: 80`",
+        "from_ip remoteip": "write `remote_addresses: 192.0.2.0/24`",
+        "rule": "write `action: allow`, or block",
+    },
 )

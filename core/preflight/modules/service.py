@@ -499,8 +499,10 @@ BUILTIN = Builtin(
         "service systemd systemd_service": "{name: player, state: running, startup_type: automatic}"
     },
     param_hints={
+        "use": "remove it: Linux needs systemd",
+        "start_mode": "write `startup_type: automatic`, or manual or disabled",
         "enabled": "write 'startup_type: automatic' for true, and 'startup_type: manual' for false",
-        "masked": "write 'startup_type: disabled'",
+        "masked": "write `{state: stopped, startup_type: disabled}`",
         "daemon_reload": "leave it out: systemd is reloaded when the unit's files have changed",
         "scope": "for a user's unit, write 'user: NAME'",
     },

@@ -238,4 +238,8 @@ BUILTIN = Builtin(
     ansible={"file": "{path: /opt/player/current, to: releases/2.4}"},
     trial=_trial,
     creates_files=True,
+    param_hints={
+        "src": "write `to: releases/2.4`",
+        "state": "remove it, or write `ensure: absent`",
+    },
 )

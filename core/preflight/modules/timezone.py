@@ -101,4 +101,7 @@ BUILTIN = Builtin(
     category="system",
     claims=claims_on("the time zone", "", "name"),
     ansible={"timezone": "{name: Europe/Berlin}"},
+    param_hints={
+        "timezone": "write `name: Europe/Berlin`",
+    },
 )

@@ -486,9 +486,13 @@ BUILTIN = Builtin(
     lint=_lint,
     ansible={"user": "{name: guide, groups: [video], only_groups: true}"},
     param_hints={
+        "group": "the primary group cannot be set; to add others, write `groups: [video]`",
+        "move_home": "remove it: the contents move when 'home' changes",
+        "password_never_expires": "remove it, or write `password_expires: true` for false",
+        "password_expire_max password_expire_min password_expire_warn": "run chage with 'shell'",
         "append": "groups are always added; for append: false, write 'only_groups: true'",
         "password_lock": "write 'password_hash: \"!\"'",
-        "remove": "write 'remove_home: true'",
+        "remove": "write `{ensure: absent, remove_home: true}`",
     },
     trial=_trial,
 )

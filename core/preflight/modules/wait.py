@@ -186,4 +186,9 @@ BUILTIN = Builtin(
     validate=bind_wait,
     category="checks",
     ansible={"wait_for": "{condition: port_open, target: 8080}"},
+    param_hints={
+        "host port": "write `{condition: port_open, target: 'localhost:80'}`",
+        "path": "write `{condition: file_exists, target: /run/ready}`",
+        "sleep": "write `interval: 5s`",
+    },
 )

@@ -7,11 +7,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 
 from preflight.engine.preparation import try_prepare
 from preflight.modules import BUILTINS, reference_text
 from preflight.modules.support.params import bind
 from preflight.modules.support.trial import Machine
+from preflight.project.playbook.ansible import by_name
 from preflight.request import Request
 from preflight_tui.command.shared.module_reference import (
     COMMAND,
@@ -71,6 +73,19 @@ def test_examples_are_valid(tmp_path: Path, name: str) -> None:
 def test_ansible_hints_are_valid_tasks(tmp_path: Path, name: str) -> None:
     for params in BUILTINS[name].ansible.values():
         assert problems_of(tmp_path, f"- {name}: {params}\n") == []
+
+
+@pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].param_hints])
+def test_param_hints_lead_to_valid_tasks(tmp_path: Path, name: str) -> None:
+    """Each piece of YAML in a hint is valid, alone or added to one of the module's examples."""
+    builtin = BUILTINS[name]
+    assert by_name(builtin.param_hints).keys().isdisjoint(builtin.params.__struct_fields__)
+    examples = [*map(yaml.safe_load, builtin.ansible.values()), {}]
+    for hint in builtin.param_hints.values():
+        for in_backticks, in_quotes in re.findall(r"`([^`]+)`|'(\w+: [^']+)'", hint):
+            params = yaml.safe_load(in_backticks or in_quotes)
+            tasks = (yaml.safe_dump([{name: example | params}]) for example in examples)
+            assert any(problems_of(tmp_path, task) == [] for task in tasks), hint
 
 
 @pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].trial])

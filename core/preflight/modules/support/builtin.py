@@ -48,7 +48,7 @@ class Builtin(NamedTuple):
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}
-    """Maps params that it lacks, separated by spaces, to what should be written instead."""
+    """Maps params that it lacks, separated by spaces, to advice. Quoted YAML in it is tested."""
     trial: Callable[[Machine], Trial | None] | None = None
     """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
     creates_files: bool = False

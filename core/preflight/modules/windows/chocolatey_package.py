@@ -140,4 +140,7 @@ BUILTIN = Builtin(
     claims=claims_on_each("packages", claims_on("chocolatey", "name", "version")),
     elevation=ALWAYS,
     ansible={"chocolatey": "{packages: [vlc]}"},
+    param_hints={
+        "id name version state": "write `packages: [{id: vlc, version: '3.0', ensure: present}]`",
+    },
 )

@@ -210,4 +210,8 @@ BUILTIN = Builtin(
         "win_path": r"{name: Path, add: 'C:\Exhibit'}",
     },
     trial=_trial,
+    param_hints={
+        "level": "write `scope: machine`, or user",
+        "elements": "write `add: C:/Exhibit`",
+    },
 )

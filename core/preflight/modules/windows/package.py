@@ -203,4 +203,8 @@ BUILTIN = Builtin(
     category="software",
     elevation=ALWAYS,
     ansible={"win_package": "{packages: [{product_id: Player, source: player.msi}]}"},
+    param_hints={
+        "name": "this module runs Windows installers; on Linux use 'system_package'",
+        "path product_id": "write `packages: [{product_id: Player, source: player.msi}]`",
+    },
 )

@@ -311,4 +311,8 @@ BUILTIN = Builtin(
     elevation=Elevation("outside `HKCU`, in its `Policies` keys, or with `user`", _needs_elevation),
     ansible={"regedit": r"{path: 'HKLM:\SOFTWARE\Exhibit', values: {Fullscreen: 1}}"},
     trial=_trial,
+    param_hints={
+        "name data type": "write `values: [{name: Fullscreen, data: 1, type: dword}]`",
+        "state": "write `values: [{name: Old, ensure: absent}]`; 'ensure' alone removes the key",
+    },
 )

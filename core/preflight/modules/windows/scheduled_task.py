@@ -299,4 +299,9 @@ BUILTIN = Builtin(
     lint=_lint,
     ansible={"scheduled_task": "{name: Clean, execute: clean.exe, trigger: daily, run_as: SYSTEM}"},
     trial=_trial,
+    param_hints={
+        "actions": "write `{execute: player.exe, arguments: --kiosk}`",
+        "triggers": "write one, as in `{trigger: daily, start_at: '03:00'}`",
+        "username": "write `run_as: SYSTEM`, or an account",
+    },
 )

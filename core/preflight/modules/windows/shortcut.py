@@ -129,4 +129,9 @@ BUILTIN = Builtin(
     elevation=in_protected_folder("destination"),
     ansible={"shortcut": r"{destination: 'C:\Exhibit\Player.lnk', target: 'C:\player.exe'}"},
     trial=_trial,
+    param_hints={
+        "src": "write `target: player.exe`",
+        "directory": "write `working_dir: C:/Exhibit`",
+        "description": "remove it: it cannot be set",
+    },
 )

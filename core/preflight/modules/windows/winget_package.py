@@ -173,4 +173,7 @@ BUILTIN = Builtin(
     category="software",
     claims=claims_on_each("packages", claims_on("winget", "id scope", "version"), "id"),
     elevation=unless_all_scopes_are("user"),
+    param_hints={
+        "id name version state": "write `packages: [{id: Git.Git, ensure: present}]`",
+    },
 )

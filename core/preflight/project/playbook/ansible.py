@@ -35,7 +35,7 @@ MODULE_HINTS = by_name(
         "set_fact": "define it in the playbook's 'vars', which may use registered results",
         "setup": "remove it: facts are gathered automatically, such as facts.os.family",
         "slurp": "write `{shell: {cmd: cat, args: [/etc/motd]}, read_only: true, register: motd}`",
-        "wait_for_connection": "remove it: 'reboot' waits itself, and --wait-for-targets before a run",
+        "wait_for_connection": "remove it: 'reboot' waits itself; see also --wait-for-targets",
     }
 )
 _NO_EQUIVALENT = "this Ansible module has no equivalent: use 'shell', 'powershell' or a plugin"
@@ -84,7 +84,7 @@ VARIABLE_HINTS = by_name(
         "ansible_facts": "write `facts`, whose names 'preflight facts' shows",
         "ansible_host": "write `target.address`",
         "ansible_hostname": "write `facts.hostname`",
-        "ansible_os_family": "write `facts.os.package_manager == 'apt'` to test for Debian's family",
+        "ansible_os_family": "write `facts.os.package_manager == 'apt'` to test for Debian",
         "ansible_system": "write `facts.os.family`, which is linux, darwin or windows",
         "group_names": "write `target.groups`",
         "inventory_hostname": "write `target.name`",

@@ -243,13 +243,13 @@ def test_unindented_params_are_reported_once(tmp_path: Path) -> None:
         ("{module: run, params: {cmd: x}, loud: true}", "indent it under 'params'"),
         ("{run: {cmd: x}, vars: {a: 1}}", "unknown key 'vars': tasks have no variables: define"),
         (
-            "{debug: {msg: x}}",
-            "unknown key 'debug': to print a message, use 'shell' with cmd: echo",
+            "{pause: {seconds: 1}}",
+            "unknown key 'pause': write `shell: {cmd: sleep",
         ),
-        ("{run: {cmd: x}, notify: y}", "unknown key 'notify': use 'on_change' to run"),
-        ("{run: {cmd: x}, serial: 1}", "unknown key 'serial': use 'throttle' on a task"),
-        ("{run: {cmd: x}, rescue: []}", "unknown key 'rescue': 'ignore_errors: true' continues"),
-        ("{run: {cmd: x}, delegate_to: y}", "unknown key 'delegate_to': tasks run on every"),
+        ("{run: {cmd: x}, notify: y}", "unknown key 'notify': list the handler as a later task"),
+        ("{run: {cmd: x}, serial: 1}", "unknown key 'serial': write `throttle: 1` on a task"),
+        ("{run: {cmd: x}, rescue: []}", "unknown key 'rescue': write `ignore_errors: true`"),
+        ("{run: {cmd: x}, delegate_to: y}", "unknown key 'delegate_to': a task always runs on"),
     ],
 )
 def test_misplaced_key_gets_a_hint(tmp_path: Path, task: str, expected: str) -> None:
