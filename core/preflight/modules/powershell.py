@@ -39,6 +39,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.shell import CREATE_MARKER, CommandModule, Script, lint_command, validate_env
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.params import (
     ControllerPath,
     Path_,
@@ -61,6 +62,7 @@ from preflight.modules.support.script_output import (
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
 
+_REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
     f"shell=$(command -v pwsh || command -v powershell) || {{ echo pwsh >&2; exit {NO_TOOL}; }}"
 )
@@ -286,6 +288,10 @@ BUILTIN = Builtin(
     validate=bind_powershell,
     sources=("file", "check_file"),
     category="commands",
+    elevation=Elevation(
+        "if its `script` has the line `#Requires -RunAsAdministrator`",
+        lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
+    ),
     lint=_lint,
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={"chdir": "write 'working_dir'", "error_action": "write 'stop_on_error: true'"},

@@ -143,8 +143,11 @@ def _sections_of(page: str) -> Iterator[Section]:
 
 @cache
 def _sections() -> list[Section]:
+    """Return all sections, with the reference first, because it defines the terms."""
+    overview = (_folder() / "README.md").read_text(encoding="utf-8")
+    reference = overview.partition("\n## Reference\n")[2].partition("\n## ")[0]
     sections: list[Section] = []
-    for page, _ in pages():
+    for page, _ in sorted(pages(), key=lambda page: f"({page[0]}.md)" not in reference):
         own = list(_sections_of(page))
         sections += own
         if (folder := _folder() / page).is_dir():  # its pages count as sections of this one

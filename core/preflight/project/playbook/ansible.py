@@ -64,7 +64,7 @@ KEYWORD_HINTS = by_name(
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",
         "remote_user": "set 'username' in the inventory",
-        "roles": "make each role an action and call it with 'uses' in a task",
+        "roles": "call an action with 'uses' in a task",
         "run_once": "choose one target, as in `when: target.name == 'lobby'`",
         "serial": "write `throttle: 1` on a task, or run with --concurrency",
         "until": "write `{retries: 3, failed_when: result.rc != 0}`, with the opposite condition",

@@ -258,7 +258,7 @@ def test_misplaced_key_gets_a_hint(tmp_path: Path, task: str, expected: str) -> 
 
 def test_foreign_loop_key_is_reported_once(tmp_path: Path) -> None:
     assert problems(tmp_path, "tasks: [{loop: [a], run: {cmd: '{{ item }}'}}]") == [
-        "play.yml:1:10: at /tasks/0/loop: unknown key 'loop'; did you mean 'for_each'?"
+        "play.yml:1:10: at /tasks/0/loop: unknown key 'loop': write `for_each: [a, b]`"
     ]
 
 
