@@ -62,7 +62,10 @@ def test_keys_are_explained(schemas: dict[str, Any]) -> None:
     tasks = schemas["playbook"].schema["properties"]["tasks"]["items"]["properties"]
     assert "ids or names of tasks" in tasks["on_change"]["description"]
     assert "the unit" in tasks["service"]["properties"]["name"]["description"].lower()
-    assert tasks["service"]["description"] == "Starts, stops and enables a systemd unit."
+    assert (
+        tasks["service"]["description"]
+        == "Starts, stops and enables a systemd unit or a Windows service."
+    )
     assert [name for name in BUILTINS if not tasks[name]["description"].endswith(".")] == []
     become = next(entry for entry in tasks["become"]["anyOf"] if "properties" in entry)
     assert "that sudo asks for" in become["properties"]["password"]["description"]

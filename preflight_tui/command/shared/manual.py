@@ -80,7 +80,7 @@ def look_up(terms: str) -> str:
     """Search the manual and return the result as Markdown.
 
     Prefer a page or section of that name, then matching headings and first table cells, then any
-    matching paragraph.
+    matching paragraph, beginning with the section that has the most.
     """
     query = terms.strip("` ").lower()
     sections = _sections()
@@ -97,6 +97,7 @@ def look_up(terms: str) -> str:
         matches = [
             (section, section.select(lambda _, part: _matches(part, query))) for section in sections
         ]
+        matches.sort(key=lambda match: -match[1].lower().count(query))
     return _format_sections((section, text) for section, text in matches if text)
 
 
@@ -147,16 +148,17 @@ def _sections() -> list[Section]:
     overview = (_folder() / "README.md").read_text(encoding="utf-8")
     reference = overview.partition("\n## Reference\n")[2].partition("\n## ")[0]
     sections: list[Section] = []
+    subpages: list[Section] = []
     for page, _ in sorted(pages(), key=lambda page: f"({page[0]}.md)" not in reference):
         own = list(_sections_of(page))
         sections += own
         if (folder := _folder() / page).is_dir():  # its pages count as sections of this one
             for name in sorted(file.name.removesuffix(".md") for file in folder.iterdir()):
-                sections += [
+                subpages += [
                     section._replace(titles=(own[0].titles[0], *section.titles))
                     for section in _sections_of(f"{page}/{name}")
                 ]
-    return sections
+    return sections + subpages
 
 
 def _sections_named(name: str) -> list[Section]:
