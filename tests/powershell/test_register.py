@@ -16,7 +16,7 @@ async def test_script_result_is_captured(bench):
     spec = TaskSpec(
         key="t", name="t", module="powershell", params={}, register="r", failed_when="r.rc != 3"
     )
-    results = TaskResults(spec, scope, dry_run=False)
+    results = TaskResults(spec, scope, dry_run=False, is_command=True)
     await CommandModule(BUILTINS["powershell"].module, results).apply(params, bench.ctx)
     result = results.build("changed", (), after_pending=False)
     assert (result["rc"], result["stdout_lines"]) == (3, [text, "end"])

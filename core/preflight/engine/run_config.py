@@ -134,7 +134,12 @@ def module_inputs(
     """Return the inputs that a built-in or plugin has on the controller."""
     if is_builtin(name, discovery.names):
         builtin = BUILTINS[name]
-        return ModuleInputs(builtin.sources, builtin.optional_sources, builtin.templates)
+        return ModuleInputs(
+            builtin.sources,
+            builtin.optional_sources,
+            builtin.templates,
+            is_command=builtin.is_command,
+        )
     plugin = discovery.get(name)
     if plugin is None:
         return ModuleInputs()

@@ -11,7 +11,7 @@ from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
 from preflight.project.nested import as_dict
-from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import OUTPUT_FIELDS, UNKNOWN, Result, Unavailable
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition
@@ -32,12 +32,13 @@ _NOT_STORED = Unavailable(
 class TaskResults:
     """The command results of one task by item index. A task without a loop has only item 0."""
 
-    def __init__(self, spec: TaskSpec, scope: Scope, *, dry_run: bool) -> None:
+    def __init__(self, spec: TaskSpec, scope: Scope, *, dry_run: bool, is_command: bool) -> None:
         self.spec = spec
         self.commands: dict[int, ExecResult] = {}
         self.readings: dict[int, dict[str, object]] = {}  # from a module that only reads
         self._scope = scope
         self._dry_run = dry_run
+        self._is_command = is_command
 
     def evaluate(self, condition: str | bool, index: int, command: ExecResult) -> bool:
         """Evaluate a condition on the result of one item's command."""
@@ -86,7 +87,7 @@ class TaskResults:
         """Return the fields that depend on an apply that a dry run left out."""
         if not self._dry_run or status != "changed":
             return {}
-        names: list[str] = [*OUTPUT_FIELDS] if self.spec.module in COMMAND_MODULES else []
+        names: list[str] = [*OUTPUT_FIELDS] if self._is_command else []
         if self.spec.changed_when is not None:
             names.append("changed")
         if self.spec.tolerates_failure:

@@ -34,7 +34,7 @@ VerifyFolder = Callable[[str, Path, Collection[str]], None]
 class ModuleInputs(NamedTuple):
     """A module's inputs besides its params.
 
-    The first three fields list param names, as a built-in declares them. The others describe a
+    The first three fields list param names, as a built-in declares them. The next describe a
     plugin: its executable, its working directory and its unrendered configuration.
     """
 
@@ -44,6 +44,7 @@ class ModuleInputs(NamedTuple):
     executable: Path | None = None
     working_dir: Path = Path()
     config: Mapping[str, object] = {}
+    is_command: bool = False  # its params are the user's code
 
 
 class TaskInputs:

@@ -17,7 +17,6 @@ from preflight.events import Change
 from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
 from preflight.interfaces.sources import UNREADABLE, Coverage, hash_source, source_digest
 from preflight.plan.review import VERSION, Fingerprint
-from preflight.project.playbook.model import COMMAND_MODULES
 from preflight.project.playbook.used_vars import texts_of, used_vars
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
@@ -102,7 +101,7 @@ class TaskReview:
         if not ctx.dry_run and self._approval is None:
             return
         inputs, spec, module = self._inputs, self._inputs.spec, self._inputs.module
-        if spec.read_only and spec.module not in COMMAND_MODULES:
+        if spec.read_only and not module.is_command:
             return  # it can neither change anything nor run the user's code
         ctx.authorize = self._authorize_changes
         secrets: dict[str, None] = {}
@@ -189,7 +188,7 @@ class TaskReview:
         """Raise :class:`ReviewError` unless the approved check of the item showed ``changes``."""
         index, expected = ctx.item_index, self._expected
         was_checked = not expected.unchecked >> index & 1 if expected else bool(self._approval)
-        if not was_checked or self._inputs.spec.module in COMMAND_MODULES:
+        if not was_checked or self._inputs.module.is_command:
             return  # the review showed the task itself, without a diff
         shown = self._shown.get(index, {})
         for (path, after), before in _summarize(changes, message).items():

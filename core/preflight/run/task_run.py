@@ -17,7 +17,7 @@ from preflight.events import Status
 from preflight.events.escaping import escape_controls
 from preflight.interfaces.module import ApplyResult, Module, TaskContext, VerificationError
 from preflight.interfaces.target import Become
-from preflight.project.playbook.model import COMMAND_MODULES, TaskSpec
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.results import Result
 from preflight.project.templating.scope import Scope
@@ -68,14 +68,16 @@ class TaskRun:
             context.results.get,
         )
         self._scope = self._scopes.of(spec)
-        self._results = TaskResults(spec, self._scope, dry_run=context.dry_run)
+        declared = context.module_inputs(spec.module)
+        self._results = TaskResults(
+            spec, self._scope, dry_run=context.dry_run, is_command=declared.is_command
+        )
         self._index = index
         self._pending_paths = pending_paths
         self.affected_paths: set[str] = set()
         self.refusal_reason: Reason | None = None
         self.report = TaskReport(context, spec, self._scope, index, self._secrets)
         self._items: LoopRun | None = None
-        declared = context.module_inputs(spec.module)
         self._inputs = TaskInputs(spec, self._scope, declared, context.playbook)
         self._review = TaskReview(context, self._inputs, self._secrets)
 
@@ -180,7 +182,7 @@ class TaskRun:
         if refusal is not None:
             raise refusal
         module = context.modules.get(spec.module)
-        if spec.handles_result and spec.module in COMMAND_MODULES:
+        if spec.handles_result and self._inputs.module.is_command:
             module = CommandModule(module, self._results)
         elif spec.read_only:
             module = ReadingModule(module, self._results)

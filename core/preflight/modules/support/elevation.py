@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from pathlib import PureWindowsPath
-from typing import NamedTuple
+
+import msgspec
 
 from preflight.interfaces.module import Args
 from preflight.project.nested import as_dict, as_list
 
 
-class Elevation(NamedTuple):
+class Elevation(msgspec.Struct, frozen=True):
     """The tasks of a module that need administrator rights.
 
     ``applies`` takes a task's params, which may be invalid. ``when`` says the same for the manual.
@@ -38,7 +39,7 @@ def unless_all_scopes_are(scope: str) -> Elevation:
 
     def applies(args: Args) -> bool:
         packages = args.get("packages")
-        entries = as_list(packages) if isinstance(packages, list) else [packages]
+        entries = [packages] if isinstance(packages, str) else as_list(packages)
         return any(as_dict(entry).get("scope") != scope for entry in entries)
 
     return Elevation(f"unless each `scope` is `{scope}`", applies)

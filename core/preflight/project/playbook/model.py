@@ -16,9 +16,6 @@ from preflight.project.root import project_of
 from preflight.project.templating.inputs import Inputs
 from preflight.system.paths import resolve_path
 
-COMMAND_MODULES = ("shell", "powershell")
-"""The modules whose result has an exit code and output."""
-
 
 class ModuleSyntax(Protocol):
     """The part of a built-in module's declaration that loading a playbook needs."""

@@ -13,7 +13,7 @@ import msgspec
 from preflight.errors import Problem
 from preflight.project.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
 from preflight.project.parsing.source import Source
-from preflight.project.playbook.model import COMMAND_MODULES, Builtins, TaskSpec
+from preflight.project.playbook.model import Builtins, TaskSpec
 from preflight.project.playbook.raw import (
     TASK_KEYS,
     BecomeFields,
@@ -220,9 +220,10 @@ class StepReader:
                 self.add_error(path, f"these conditions cannot be combined: {hint}")
 
     def _check_result_keys(self, base: KeyPath, fields: dict[str, object], spec: TaskSpec) -> None:
+        builtin = self._builtins.get(spec.module)
         for key in (key for key in _COMMAND_KEYS if key in fields):
             value, message = fields[key], ""
-            if spec.module not in COMMAND_MODULES:
+            if builtin is None or not builtin.is_command:
                 message = f"{key!r} is only for shell and powershell: " + (
                     "use 'ignore_errors: true' to continue after a failure"
                     if key == "failed_when"
