@@ -431,8 +431,8 @@ BUILTIN = Builtin(
     claims=claims_on_each("packages", claims_on("package", "name", "version")),
     ansible={"apt dnf yum package": "{packages: [mpv, git]}"},
     param_hints={
-        "name": "write 'packages: [NAME, …]'",
-        "state": "write 'packages: [{name: NAME, ensure: absent}]'",
+        "name": "write 'packages: [mpv]'",
+        "state": "write 'packages: [{name: mpv, ensure: absent}]'",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
         "update_cache": "leave it out: the index is updated when that is necessary",
         "cache_valid_time": "leave it out: the index is updated when that is necessary",
