@@ -29,7 +29,7 @@ PLAYBOOK = """\
         depends_on: [greet]
         when: facts.os.family == 'linux' or facts.os.family == 'darwin'
       - name: finish
-        file: {dest: "{{ vars.folder }}/done", mode: 0600}
+        file: {dest: "{{ vars.folder }}/done", content: "", mode: 0600}
         when: target.name == 'b'
 """
 CONFIG = """\
