@@ -11,7 +11,7 @@ from pathlib import Path
 
 from preflight.errors import ModuleError, PreflightError, Problem
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.support.by_runtime import WINDOWS, ByRuntime
+from preflight.modules.support.by_runtime import WINDOWS, ValidatesOnRuntime
 from preflight.modules.support.params import bind, describe_violations
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import CachedSchemas
@@ -117,7 +117,7 @@ def _incompatibility(task: TaskSpec, runtime: str, transport: str, prerenderer: 
     """Return why a built-in or its params do not work on this platform, or an empty string."""
     builtin = BUILTINS[task.module]
     message = builtin.requires.incompatibility(task.module, runtime, transport)
-    if message or not runtime or not isinstance(builtin.module, ByRuntime):
+    if message or not runtime or not isinstance(builtin.module, ValidatesOnRuntime):
         return message
     try:
         task = prerenderer.render(task)

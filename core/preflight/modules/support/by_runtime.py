@@ -27,6 +27,13 @@ class BindsParams(Protocol):
         ...
 
 
+@runtime_checkable
+class ValidatesOnRuntime(Protocol):
+    """A module whose rules for params depend on the platform, such as :class:`ByRuntime`."""
+
+    def validate(self, args: Args, runtime: str) -> None: ...
+
+
 class ByRuntime(Generic[T_co]):
     """Holds ``posix``, and the ``attribute`` of ``windows/<name>.py``, which is imported lazily.
 
