@@ -17,6 +17,7 @@ from preflight_tui.console.actions.output import visible_log
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import MemoryFeed
+from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scenes import SCENES
 from preflight_tui.views.clock import EngineClock
@@ -106,7 +107,7 @@ SHOTS: dict[str, Shot] = {
 }
 
 
-def create_app(shot: Shot) -> ConsoleApp | FixedHome:
+def create_app(shot: Shot) -> ConsoleApp:
     """Create the console for a shot, with its clock frozen at the end of the scene."""
     theme = shot.theme or "preflight-dark"
     if shot.scene in HOME_SCENES:
@@ -119,7 +120,7 @@ def create_app(shot: Shot) -> ConsoleApp | FixedHome:
         feed.record.add(line)
     store.feed_all(scene.lines)
     options = Options(theme=theme, ascii=shot.ascii, run_id=scene.run_id)
-    return ConsoleApp(Bridge(store, feed, feed.record), options)
+    return ConsoleApp(RunSource(Bridge(store, feed, feed.record)), options)
 
 
 async def capture(pilot: Pilot[int], shot: Shot) -> str:
@@ -128,7 +129,7 @@ async def capture(pilot: Pilot[int], shot: Shot) -> str:
     pilot = DeterministicPilot(app)
     for keys in ((), shot.keys):
         await pilot.press(*keys)
-        if isinstance(app, ConsoleApp):
+        if isinstance(app, ConsoleApp) and not app.at_home:
             app.tick()
             if (output := visible_log(app)) is not None:
                 output.advance(lambda: True)  # finish searching, however long it takes

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import ClassVar
 
 import msgspec
 
@@ -19,10 +18,12 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
 from preflight.project.inventory.variable_files import Layer
+from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import KnownRun
-from preflight_tui.console.home.app import HomeApp
+from preflight_tui.console.home import tabs
 from preflight_tui.console.home.model import Overview
-from preflight_tui.console.home.plugins import PluginsScreen
+from preflight_tui.console.home.plugins import ProjectPluginsScreen
+from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.validation import Finding, Report
 from preflight_tui.console.interface import Options
 
@@ -130,7 +131,7 @@ HOME_SCENES = {
 }
 
 
-class _FixedPlugins(PluginsScreen):
+class _FixedPlugins(ProjectPluginsScreen):
     def discover(self) -> Discovery:
         problems = {"signage": "", "projector": "", "lights": "it is not executable"}
         plugins = [
@@ -142,17 +143,19 @@ class _FixedPlugins(PluginsScreen):
         return Discovery(directories=[], plugins=plugins, skipped=[])
 
 
-class FixedHome(HomeApp):
-    """The home screen of a scene, with a frozen clock and no access to a real project."""
-
-    SCREENS: ClassVar = {**HomeApp.SCREENS, "plugins": _FixedPlugins}
-
-    def __init__(self, scene: str, options: Options) -> None:
-        super().__init__(HOME_SCENES[scene](), options, now=_NOW.timestamp)
-
+class _FixedSession(Session):
     async def reload(self, *, force: bool = True) -> None:
         """Keep the scene."""
 
     def validate_playbooks(self) -> None:
         """Use the scene's results."""
         self.reports = _REPORTS
+
+
+class FixedHome(ConsoleApp):
+    """The home screen of a scene, with a frozen clock and no access to a real project."""
+
+    def __init__(self, scene: str, options: Options) -> None:
+        super().__init__(None, options)
+        screens = {**tabs.SCREENS, "plugins": _FixedPlugins}
+        self.home = _FixedSession(self, self.jobs, HOME_SCENES[scene](), screens, _NOW.timestamp)

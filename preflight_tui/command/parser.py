@@ -11,7 +11,7 @@ from typing import Any, NoReturn, Protocol, cast
 from preflight.errors import EXIT_USAGE
 from preflight.project.parsing.suggest import did_you_mean
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
-from preflight_tui.command.shared.flags import EXIT_CODES
+from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
 from preflight_tui.views.wording import join_truncated
 
 _MAX_LISTED = 5  # commands named in an error message
@@ -126,9 +126,15 @@ def _without_command(rest: list[str], args: Namespace, parent: Command, name: st
         if parent is ROOT and rest[0].endswith((".yml", ".yaml")):
             hint = f"; run {name} apply {rest[0]}, or use check for a dry run"
         parser.error(f"unknown command {rest[0]!r}{hint}")
-    if rest and parent is ROOT and rest[0] not in ("-h", "--help"):
+    if rest and parent is ROOT and rest[0] not in ("-h", "--help") and not _is_for_home(rest):
         parser.error(_leading_option_error(rest, name))
     return parser.parse_args(rest, args)
+
+
+def _is_for_home(argv: list[str]) -> bool:
+    """Return whether a line without a command begins with a flag of the home screen."""
+    is_display_flag = argv[0].partition("=")[0] in ("--theme", "--ascii")
+    return is_display_flag and not any(arg in COMMANDS for arg in argv)
 
 
 def build_parser(command: Command, name: str) -> Parser:
@@ -227,5 +233,6 @@ def top_parser(prog: str) -> Parser:
     parser = build_parser(ROOT, prog)
     parser.epilog = f"{parser.epilog}{_DEFAULT_HINT * (prog != 'preflight')}\n{EXIT_CODES}"
     parser.add_argument("--no-ui", action="store_true", help="print text; do not open the console")
+    add_console_flags(parser)
     parser.add_argument("--version", action="store_true", help="print the version")
     return parser

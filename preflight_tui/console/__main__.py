@@ -1,128 +1,96 @@
-"""Entry point of the console process: display a run and report the outcome to the launcher."""
+"""Entry point of the console process.
+
+The launcher sends the secrets typed so far as a line of JSON. The console replies with a line of
+JSON for each run that it displays, ``null`` for the home screen, and finally its exit code.
+"""
 
 from __future__ import annotations
 
 import argparse
 import json
 import sys
-import time
-from functools import cache
+from collections.abc import Callable, Mapping
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
-from preflight.errors import EXIT_BUG, ConfigError
-from preflight.events.history import RECORD_NAME, read_run
-from preflight.modules import BUILTINS
-from preflight.request import load_request
-from preflight.system.clocks import monotonic_s
+from preflight.errors import EXIT_BUG
+from preflight.events.history import RECORD_NAME
 from preflight.system.duplex import inherited
+from preflight.system.paths import user_folder
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.bridge import Bridge
-from preflight_tui.console.feed.feeds import (
-    FileFeed,
-    FileRecord,
-    LinkFeed,
-    MemoryFeed,
-    PacedFeed,
-)
-from preflight_tui.console.feed.history import partly_retried_run, typical_duration_s
+from preflight_tui.console.feed.feeds import MemoryFeed, PacedFeed
+from preflight_tui.console.feed.source import RunSource, open_folder
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.user_keys import load_user_keys
-from preflight_tui.console.launcher import HOME, SHOW
-from preflight_tui.console.startup import REPORT_NAME, ascii_mode, parse_arguments, run_app
+from preflight_tui.console.launcher import REPORT_NAME
+from preflight_tui.console.startup import ascii_mode, parse_arguments, run_app
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views import unfinished
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import exit_summary
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Open the console on a run directory or a demo scene and return the exit code."""
+    """Open the console on a run directory, a demo scene or the project, and return the code."""
     args = parse_arguments(argv)
-    app = _create_scene_app(args) if args.scene else _create_app(args)
-    code = run_app(app, args)
-    if code is None:
-        return EXIT_BUG
-    is_past = not app.bridge.feed.live
-    if is_past and app.store.grid.finished is None:
-        past = read_run(args.folder).finished  # closed early, so read the result from the record
-        code = past.exit_code if past else EXIT_BUG
-    follows = app.next_command is not None
-    if app.next_command is None or app.next_command[0] not in (SHOW, HOME):
-        for line in exit_summary(
-            app.store,
-            app.options.record_display_path,
-            app.options.run_id,
-            disconnected=app.bridge.ended,
-            replay=is_past,
-            cancelled="" in app.pending,
-            has_next_run=follows,
-            partly_retried=app.partly_retried_run(),
-        ):
-            print(plain(line))  # noqa: T201  # the UI has closed
-        if follows:  # this can take a while on a slow machine
-            print("starting the next run; its console will open shortly")  # noqa: T201
-    if args.result_fd >= 0:
-        with inherited(args.result_fd) as result:
-            outcome = code, app.next_command, unfinished.password_rejected(app.store)
-            result.sendall(json.dumps(outcome).encode() + b"\n")
+    with ExitStack() as stack:
+        launcher, answers = None, dict[str, str]()
+        if args.result_fd >= 0:
+            launcher = stack.enter_context(inherited(args.result_fd))
+            with launcher.makefile("rb") as lines:
+                answers = json.loads(lines.readline() or "{}")
+
+        def report(message: Path | int | None) -> None:
+            if launcher is not None:
+                with suppress(OSError):  # the launcher was killed
+                    launcher.sendall(json.dumps(message, default=str).encode() + b"\n")
+
+        app = _create_app(args, answers, report)
+        answers.clear()
+        if (code := run_app(app, args)) is None:
+            return EXIT_BUG
+        for line in app.closing_lines():
+            print(plain(line), flush=True)  # noqa: T201  # the UI has closed
+        report(code)
     return code
 
 
-def _create_app(args: argparse.Namespace) -> ConsoleApp:
-    folder: Path = args.folder
-    path = folder / RECORD_NAME
-    feed = LinkFeed(folder)
-    past = PacedFeed(path, args.speed) if args.speed else FileFeed(path)
-    source = feed if feed.live else past
-    clock = EngineClock(monotonic_s, time.time()) if feed.live else EngineClock()
-    store = Store(clock, builtins=frozenset(BUILTINS))
-    ascii, letters = ascii_mode(args.ascii)
+def _create_app(
+    args: argparse.Namespace, answers: Mapping[str, str], on_open: Callable[[Path | None], None]
+) -> ConsoleApp:
     options = Options(
-        ascii=ascii,
-        letters=letters,
-        zone=None,
+        *ascii_mode(args.ascii),
         theme=args.theme,
-        report=folder / REPORT_NAME,
-        run_id=folder.name,
-        record=str(path),
-        replay=source is past and bool(args.speed),
-        review=args.review,
-        target=args.target,
-        from_home=args.from_home,
+        report=user_folder("XDG_STATE_HOME", ".local", "state") / REPORT_NAME,
+        executable_folder=args.executable_folder,
     )
-    return ConsoleApp(
-        Bridge(store, source, FileRecord(path)),
-        options,
-        user_keys=load_user_keys(),
-        note=args.note,
-        retry_error=lambda: retry_error(folder),
-        estimate_duration=lambda: typical_duration_s(folder) if feed.live else 0.0,
-        partly_retried_run=cache(lambda: partly_retried_run(folder)),
-    )
-
-
-def retry_error(folder: Path) -> str:
-    """Return the reason why a run cannot be retried, or "" if it can."""
-    try:
-        load_request(folder)
-    except ConfigError as exc:
-        return plain(str(exc))
-    return ""
-
-
-def _create_scene_app(args: argparse.Namespace) -> ConsoleApp:
-    scene = SCENES[args.scene]()
-    feed = MemoryFeed(scene.lines, live=True)
-    ascii, letters = ascii_mode(args.ascii)
-    options = Options(ascii, letters, theme=args.theme, run_id=scene.run_id)
-    return ConsoleApp(
-        Bridge(Store(EngineClock()), feed, feed.record),
-        options,
-        user_keys=load_user_keys(),
-        retry_error=lambda: "A recorded scenario is not a real run and cannot be retried.",
-    )
+    source = None
+    if args.scene:
+        scene = SCENES[args.scene]()
+        feed = MemoryFeed(scene.lines, live=True)
+        source = RunSource(
+            Bridge(Store(EngineClock()), feed, feed.record),
+            lambda: "A recorded scenario is not a real run and cannot be retried.",
+        )
+        options = options._replace(run_id=scene.run_id)
+    elif args.folder:
+        source = open_folder(args.folder, args.speed)
+        options = options._replace(
+            zone=None,
+            run_id=args.folder.name,
+            record=str(args.folder / RECORD_NAME),
+            replay=isinstance(source.bridge.feed, PacedFeed),
+            review=args.review,
+        )
+    else:
+        options = options._replace(zone=None)
+    app = ConsoleApp(source, options, user_keys=load_user_keys(), answers=answers, on_open=on_open)
+    if args.folder:
+        app.crash_report = args.folder / REPORT_NAME
+    elif source is None:
+        _ = app.home  # loaded before the collector is frozen and the terminal is switched
+    return app
 
 
 if __name__ == "__main__":

@@ -1,583 +1,251 @@
-"""The console application: its update loop and its global key actions.
+"""The application: it moves between the project and its runs, starts runs, and exits.
 
-The console is a separate process, so the run continues whatever happens to it.
+The engine of a run is a separate process, so the run continues whatever happens here.
 """
 
 from __future__ import annotations
 
-import asyncio
-import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
-from typing import ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from textual.binding import BindingType
+from textual.command import CommandPalette
+from textual.screen import Screen
 
 from preflight.errors import EXIT_BUG
-from preflight_tui.console import terminal
-from preflight_tui.console.actions import (
-    cancel,
-    output,
-    retry,
-    review,
-    script,
-    targets,
-    task_source,
-)
+from preflight.events.history import RECORD_NAME, read_run
+from preflight.run.link.protocol import is_listening
+from preflight_tui.console.actions import cancel
+from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.palette import KeyCommands
-from preflight_tui.console.base_app import BaseApp
-from preflight_tui.console.cursor import Cursor
-from preflight_tui.console.feed.bridge import DRAIN_S, SLICE_S, Bridge
-from preflight_tui.console.interface import Console, Options, display_path
-from preflight_tui.console.keys.table import PRIORITY, bindings
+from preflight_tui.console.engine_process import with_run_id
+from preflight_tui.console.feed.source import RunSource, open_folder
+from preflight_tui.console.interface import Options
+from preflight_tui.console.keys.table import PRIORITY
 from preflight_tui.console.keys.user_keys import UserKeys
-from preflight_tui.console.launcher import HOME, SHOW
-from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.console.screens.capabilities import CapabilitiesScreen
-from preflight_tui.console.screens.dialogs import (
-    CancelProgress,
-    ChoiceDialog,
-    TextDialog,
-    help_lines,
-)
-from preflight_tui.console.screens.output import OutputScreen, StreamScreen
-from preflight_tui.console.screens.plugins import PluginsScreen
-from preflight_tui.console.screens.review import ReviewScreen
-from preflight_tui.console.screens.run import RunScreen
-from preflight_tui.console.screens.runs import RunsScreen
-from preflight_tui.console.screens.summary import SummaryScreen
-from preflight_tui.console.screens.wire import WireScreen
-from preflight_tui.views import diagnostics
-from preflight_tui.views.clock import parse_timestamp, time_of_day
-from preflight_tui.views.detail import ORDERS, Order, cell_title, task_diff
-from preflight_tui.views.header import window_title
+from preflight_tui.console.launcher import REPORT_NAME, reopen_hint
+from preflight_tui.console.run_console import RunConsole
+from preflight_tui.console.screens.dialogs import ChoiceDialog
+from preflight_tui.console.screens.frame import BaseScreen
+from preflight_tui.console.screens.help import HelpDialog
+from preflight_tui.views import unfinished
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain_output
-from preflight_tui.views.states import in_ascii
-from preflight_tui.views.store import Changes, Store
+from preflight_tui.views.summary import exit_summary
 
-CATCH_UP_BYTES = 1024 * 1024  # with this backlog, reading gets most of each tick
-_CATCH_UP_S = 0.035
-PAINT_S = 0.1  # minimum interval between paints, except after input
-_AFTER_INPUT_S = 0.3  # every drain paints for this long after input
-_COUNTDOWN_S = 0.2  # paint interval during a countdown
-_IDLE_PAINT_S = 1.0  # paint interval while idle
-_ACK_TIMEOUT_S = 1.0  # report a cancel that is unacknowledged for this long
-_SEARCH_SLICE_S = 0.010  # time per tick for searching and filtering
-_RECENT_S = 10.0  # older diagnostics raise no notification when a console attaches
+if TYPE_CHECKING:
+    from preflight_tui.console.home.session import Session
+
+_STARTING = "run"  # the group of the job that starts an engine
 
 
-class ConsoleApp(BaseApp, Console):
-    """Displays one live or past run. The result is the exit code, or None after a crash."""
+class ConsoleApp(RunConsole):
+    """Opens on a run, or without one at home. The result is the exit code, or None on a crash."""
 
     COMMANDS: ClassVar = {KeyCommands}
-    BINDINGS: ClassVar[list[BindingType]] = [*bindings("app"), *PRIORITY]
-    SCREENS: ClassVar = {
-        "run": RunScreen,
-        "output": OutputScreen,
-        "plugins": PluginsScreen,
-        "capabilities": CapabilitiesScreen,
-        "wire": WireScreen,
-        "summary": SummaryScreen,
-        "review": ReviewScreen,
-        "stream": StreamScreen,
-        "runs": RunsScreen,
-    }
+    ENABLE_COMMAND_PALETTE = False  # the key table binds it
+    BINDINGS: ClassVar[list[BindingType]] = [*PRIORITY]
 
     def __init__(
         self,
-        bridge: Bridge,
+        source: RunSource | None = None,
         options: Options | None = None,
         *,
         user_keys: UserKeys | None = None,
-        note: str = "",
-        retry_error: Callable[[], str] = lambda: "",
-        estimate_duration: Callable[[], float] = lambda: 0.0,
-        partly_retried_run: Callable[[], str] = lambda: "",
+        answers: Mapping[str, str] | None = None,
+        on_open: Callable[[Path | None], None] = lambda _folder: None,
     ) -> None:
-        super().__init__(options, user_keys)
-        self.bridge = bridge
-        self.store: Store = bridge.store
-        self.selection = Cursor(self.store)
-        self.pending: dict[str, float] = {}
-        self.notice: Parts = []
-        self._was_finished = True
-        self._was_live = bridge.live
-        self.sorting: Order = "inventory"
-        self.marked: set[str] = set()
-        self.typical_duration_s = 0.0
-        self._painted_at = 0.0
-        self.quit_when_over = False
-        self.kill_requested = False
-        self.next_command: list[str] | None = None
-        """The command that the launcher runs after the console exits."""
-        self._unpainted: Changes | None = None
-        self.note = note
-        """A message shown at start-up that explains why a retry did not start."""
-        self.retry_error = retry_error
-        self.partly_retried_run = partly_retried_run
-        self._estimate_duration: Callable[[], float] | None = estimate_duration
-        self._current_title = ""
-        self._was_over = False
-        self._review_due = False
-        self._diagnostics_seen = 0
-        self._announced: set[tuple[str, str]] = set()
+        super().__init__(source, options, user_keys)
+        self.jobs = Jobs(self, answers or {})
+        self._on_open = on_open
+        self._main_run = self._open_folder
+        """The run that gives the exit code: the last one started, or opened from home."""
+        self._main_code = 0
+        self._visited: set[Path] = set()
+        self._earlier_summaries: list[str] = []
+        self._run_screen = "run"
+
+    @cached_property
+    def home(self) -> Session:
+        """The project, loaded on first use so that a run opens without it."""
+        from preflight_tui.console.home import tabs
+
+        return tabs.open_project(self, self.jobs)
 
     @property
-    def cursor(self) -> tuple[int, int]:
-        """The row and column under the cursor. Column -1 is the target itself."""
-        return self.selection.cell
-
-    @property
-    def subject(self) -> tuple[int, int]:
-        """The row and column that key actions apply to, taken from the topmost full screen."""
-        screens = [screen for screen in self.screen_stack if isinstance(screen, ConsoleScreen)]
-        return screens[-1].subject if screens else self.cursor
-
-    @property
-    def over(self) -> bool:
-        """Whether the run has finished or its event stream has ended."""
-        return self.store.grid.finished is not None or self.bridge.ended
-
-    @property
-    def active(self) -> bool:
-        """Whether the run is in progress and its engine accepts requests."""
-        return self.bridge.live and self.store.grid.finished is None
+    def _open_folder(self) -> Path | None:
+        return self.options.run_folder if self.options.record else None
 
     async def on_mount(self) -> None:
-        """Open the run screen, start the workers and show the start-up messages."""
-        self._was_finished = self.store.grid.finished is not None
-        await self.push_screen("run")
-        self.run_worker(self.bridge.pump(), name="pump", exit_on_error=True)
-        self.run_worker(self._tick_loop(), name="tick", exit_on_error=True)
+        """Open the first screen."""
+        if self.at_home:
+            await self.push_screen(self.home.enter())
+            self.paint(None)
+        else:
+            await self.push_screen(self.named_screen("run"))
+            self.follow_run()
         self.start_input()
-        if self.note:
-            lines: list[Parts] = [[(plain_output(line), "")] for line in self.note.splitlines()]
-            self.call_later(self.push_screen, TextDialog("The retry did not start", lines))
 
-    async def _tick_loop(self) -> None:
-        """Tick 20 times a second while busy, and otherwise only when something is due."""
-        while True:
-            self.tick()
-            next_at = self.monotonic() + DRAIN_S
-            if not self._is_busy():
-                await self.bridge.arrival(within_s=self._idle_timeout_s())
-            await asyncio.sleep(next_at - self.monotonic())
-
-    def _idle_timeout_s(self) -> float:
-        """Return the seconds until the next paint or garbage collection check."""
-        if not self.screen_stack:  # switching screens or exiting
-            return DRAIN_S
-        due = self._painted_at + self._paint_interval_s() - self.monotonic()
-        return min(max(due, 0.0), _IDLE_PAINT_S)
-
-    def _is_busy(self) -> bool:
-        view = output.visible_log(self) if self.screen_stack else None
-        recent_input = self.monotonic() - self._input_at < _AFTER_INPUT_S
-        unpainted = self._unpainted is not None and self._unpainted.any
-        return recent_input or unpainted or (view is not None and view.is_busy)
-
-    def tick(self) -> None:
-        """Drain the feed and paint if anything changed or a timer is due."""
-        now = self.monotonic()
-        recent_input = now - self._input_at < _AFTER_INPUT_S
-        catching_up = self.bridge.behind_bytes > CATCH_UP_BYTES and not recent_input
-        self.bridge.drain(_CATCH_UP_S if catching_up else SLICE_S)
-        if not self.screen_stack or not self.is_running:  # switching screens or exiting
+    def redraw(self) -> None:
+        if not self.is_running or not self.screen_stack:
             return
-        view = output.visible_log(self)
-        if view is not None:
-            until = self.monotonic() + _SEARCH_SLICE_S
-            view.advance(lambda: self.monotonic() < until)
-        over = self.store.grid.finished is not None
-        just_finished, self._was_finished = over and not self._was_finished, over
-        since = now - self._painted_at
-        changes = self.collect()
-        if (
-            just_finished
-            or (changes.any and (recent_input or since >= PAINT_S))
-            or since >= self._paint_interval_s()
-        ):
-            self.paint(changes)
-        if self.bridge.live != self._was_live:
-            self._was_live = self.bridge.live
+        if self.at_home:
+            self.home.redraw()
+        else:
             self.paint(None)
-        if just_finished and self.bridge.feed.live and not self.app_focus:
-            self._alert_operator()
-        self.gc_scheduler.collect_if_due(now - self._input_at)
-        if self.quit_when_over and not self.active:
-            self.exit_to(None)
-        self._open_review()
 
-    def paint(self, changes: Changes | None) -> None:
-        """Update the visible screens and the window title. None redraws everything."""
-        if self._estimate_duration is not None and self.store.grid.run is not None:
-            self.typical_duration_s, self._estimate_duration = self._estimate_duration(), None
-            self.selection.select_target(self.options.target)
-            if self.options.review and self.store.is_check and not self.over:
-                self._preload("review")
-        ended, self._was_over = self.over and not self._was_over, self.over
-        if ended and isinstance(self.screen, ChoiceDialog) and self.screen.live:
-            self.screen.dismiss()
-            self.notify("The run has already ended.")
-        if ended:
-            self._review_due = self.options.review and self.store.is_check
-        if ended and self.bridge.feed.live:
-            review.warn_unapproved(self)
-        self._open_review()
-        self._paint_screens(None if ended else changes)
-        if (name := self._window_title()) != self._current_title:
-            self._current_title = name
-            self.write_to_terminal(terminal.title(name, os.environ))
+    def job_notice(self) -> Parts:
+        text = self.jobs.activities.get(_STARTING)
+        return [(f"{text}…", "checking")] if text else []
 
-    def _paint_screens(self, changes: Changes | None) -> None:
-        self._painted_at = self.monotonic()
-        self._unpainted = None
-        self.selection.refilter()
-        view = output.visible_log(self)
-        if view is None or view.viewport.follow:  # do not move while the operator reads
-            self.selection.advance()
-        self._update_notice()
+    def start_run(self, argv: list[str]) -> None:
+        async def start() -> None:
+            result = await self.jobs.run_child(with_run_id(argv))
+            if not isinstance(result, Path):
+                kind = "retry" if argv[0] == "retry" else "run"
+                self.jobs.show_failure(f"The {kind} did not start", result)
+                return
+            if not self.at_home:
+                self._earlier_summaries += self._summary(has_next_run=True)
+            self._open(result, review="--review" in argv, is_main=True)
+
+        if not self.at_home and unfinished.password_rejected(self.store):
+            self.jobs.forget_secret_vars()
+        self.jobs.start(_STARTING, "starting the run", start)
+
+    def show_run(self, folder: Path, target: str = "") -> None:
+        if folder.absolute() != self._open_folder:
+            target = target or ("" if self.at_home else self.selection.selected)
+            self._open(folder, target=target, is_main=self.at_home)
+            return
+        if self.at_home:
+            self._main_run = self._open_folder
+        self.selection.select_target(target)
+        self._enter_run(self._run_screen if self.at_home and not target else "run")
+
+    def _open(self, folder: Path, *, target: str = "", review: bool = False, is_main: bool) -> None:
+        if self._open_folder == self._main_run:
+            self._main_code = self._run_code()
+        if is_main:
+            self._main_run, self._main_code = folder.absolute(), 0
+        if self._open_folder is not None:
+            self._visited.add(self._open_folder)
+        options = self.options._replace(
+            run_id=folder.name,
+            record=str(folder / RECORD_NAME),
+            replay=False,
+            review=review,
+            target=target,
+        )
+        self.replace_run(open_folder(folder), options)
+        self._enter_run("run")
+        self.follow_run()
+
+    def _enter_run(self, name: str) -> None:
+        self.at_home = False
+        self.crash_report = self.options.run_folder / REPORT_NAME
+        self._on_open(self._open_folder)
+        self._switch_to(self.named_screen(name))
+
+    def action_home_screen(self) -> None:
+        """Switch to the project. The run continues, and is kept as it is displayed."""
+        if not self.options.record:
+            self.notify("A recorded scenario has no project.")
+            return
         for screen in self.screen_stack:
-            if isinstance(screen, ConsoleScreen | CancelProgress | ChoiceDialog):
-                screen.show(changes)
+            if isinstance(screen, BaseScreen):
+                self._run_screen = screen.TAB
+        self.at_home, self.quit_when_over = True, False
+        self.crash_report = self.options.report
+        self.jobs.answers.clear()
+        self._earlier_summaries.clear()
+        self._on_open(None)
+        self._switch_to(self.home.enter())
 
-    def collect(self) -> Changes:
-        """Return the changes accumulated since the last paint."""
-        self._announce_diagnostics()
-        new = self.store.take_changes()
-        old = self._unpainted
-        if old is not None:
-            new = Changes(
-                new.rows | old.rows,
-                new.logs | old.logs,
-                *(a or b for a, b in zip(new[2:], old[2:], strict=True)),
-            )
-        self._unpainted = new
-        return new
+    def _switch_to(self, screen: Screen[None]) -> None:
+        """Close any dialogs and replace the full screen."""
+        while len(self.screen_stack) > 2:  # the first is Textual's default screen
+            self.pop_screen()
+        self.switch_screen(screen)  # pyright: ignore  # untyped in Textual
+        self.paint(None)
 
-    def _paint_interval_s(self) -> float:
-        if not self.active:
-            return float("inf") if not self.pending else _IDLE_PAINT_S
-        screen = self.screen
-        has_timers = isinstance(screen, ConsoleScreen) and screen.has_timers
-        has_timers = has_timers or bool(self.store.cancels.unwinding or self.pending)
-        return _COUNTDOWN_S if has_timers else _IDLE_PAINT_S
-
-    def _update_notice(self) -> None:
-        requests = self.store.cancels.requests
-        now = self.monotonic()
-        for path in [path for path in self.pending if path in requests]:
-            del self.pending[path]
-        late = max((now - at for at in self.pending.values()), default=0.0)
-        self.notice = diagnostics.banner(self.store)
-        if self.bridge.ended and self.bridge.feed.live and self.store.grid.finished is None:
-            last = time_of_day(self.store.last_ts, self.options.zone)
-            self.notice = [(f"engine exited, last event {last}", "error")]
-        elif late > _ACK_TIMEOUT_S:
-            self.notice = [(f"engine is not responding ({late:.1f} s)", "error")]
-        elif self.pending:
-            self.notice = [("cancel requested", "unwinding")]
-        elif self.bridge.behind_bytes > CATCH_UP_BYTES:
-            self.notice = [(f"reading, {self.bridge.behind_bytes // 1048576} MB behind", "warning")]
-
-    def exit_to(self, command: list[str] | None) -> None:
-        """Exit and have the launcher run ``command``, if any.
-
-        The exit code is the run's, 0 if it is still running, or 70 if its engine died.
-        """
-        self.next_command = command
-        if (finished := self.store.grid.finished) is not None:
-            self.exit(finished.exit_code)
+    def action_back(self) -> None:
+        if self.at_home:
+            self.home.back()
+        elif _STARTING in self.jobs.activities:
+            self.jobs.stop(_STARTING)
         else:
-            self.exit(EXIT_BUG if self.bridge.ended else 0)
-
-    def input_arrived(self) -> None:
-        """Paint without delay."""
-        self.bridge.wake()
-
-    def move_cursor(self, row: int, column: int | None, *, pin: bool = True) -> None:
-        """Move the cursor as :meth:`Cursor.move` does, and display the cell."""
-        self.selection.move(row, column, pin=pin)
-        self._input_at = self.monotonic()
-        self.paint(self.collect())
-
-    def _open_review(self) -> None:
-        """Open the review of a finished check, unless a dialog is taking input."""
-        if self._review_due and self.screen_stack and isinstance(self.screen, ConsoleScreen):
-            self._review_due = False
-            self.action_go("review")
-
-    def _preload(self, name: str) -> None:
-        """Build a screen ahead of time so that it opens quickly.
-
-        Textual caches a named screen and its layout after the first push.
-        """
-        self.push_screen(name)
-        self.pop_screen()
-
-    def _announce_diagnostics(self) -> None:
-        """Notify the operator of new diagnostics, once per group."""
-        reported, now = self.store.diagnostics, self.store.clock.now()
-        recent = reported[self._diagnostics_seen :] if self.bridge.feed.live else []
-        self._diagnostics_seen = len(reported)
-        for group in diagnostics.group_similar(
-            entry for entry in recent if now - parse_timestamp(entry.ts) < _RECENT_S
-        ):
-            if (kind := diagnostics.group_key(group[0])) not in self._announced:
-                self._announced.add(kind)
-                severity = "error" if group[0].level == "error" else "warning"
-                self.notify(diagnostics.format_group(group), severity=severity)
-
-    def _alert_operator(self) -> None:
-        """Ring the bell and, if the terminal supports it, send a desktop notification."""
-        self.bell()
-        self.write_to_terminal(terminal.notification(self._window_title(), os.environ))
-
-    def action_suspend_process(self) -> None:
-        """Suspend the console and its launcher. The run continues."""
-        super().action_suspend_process()
-        self._current_title = ""
-        self.paint(None)
-
-    def _window_title(self) -> str:
-        name = window_title(self.store, live=not self.bridge.ended)
-        return in_ascii(name) if self.options.ascii else name
-
-    def action_go(self, name: str) -> None:
-        """Open a screen."""
-        if name == "review" and not self.store.is_check:
-            review.ask_again(self)
-            return
-        if name in self.SCREENS and not (
-            isinstance(self.screen, ConsoleScreen) and name == self.screen.TAB
-        ):
-            self.switch_screen(name)  # pyright: ignore  # untyped in Textual
-
-    def action_home(self) -> None:
-        """Undo the current search, filter, marks or zoom, or else return to the run screen."""
-        view = output.visible_log(self)
-        if view is not None and view.find is not None:
-            view.search("")
-        elif view is not None and view.filter is not None:
-            view.set_filter("")
-        elif isinstance(self.screen, RunScreen) and self.selection.query:
-            targets.set_filter(self, "")
-        elif isinstance(self.screen, RunScreen) and self.marked:
-            self.marked.clear()
-            self.paint(None)
-        elif self.screen.maximized is not None:
-            self.screen.minimize()
-        elif isinstance(self.screen, ConsoleScreen) and self.screen.TAB != "run":
-            self.action_go("run")
-        else:
-            self.screen.set_focus(next(iter(self.screen.focus_chain), None))
-
-    def action_filter_targets(self) -> None:
-        """Prompt for a target filter."""
-        self.action_go("run")
-        self.call_later(targets.ask, self)
-
-    def action_task_wire(self) -> None:
-        """Open the wire screen, filtered to the task under the cursor."""
-        row, column = self.cursor
-        grid = self.store.grid
-        screen = self.get_screen("wire", WireScreen)  # pyright: ignore  # untyped in Textual
-        if 0 <= row < len(grid.rows):
-            task = grid.columns[column].key if 0 <= column < len(grid.columns) else ""
-            screen.filter_text = f"{grid.rows[row].target} {task}".strip()
-            self.action_go("wire")
-
-    def action_task(self, direction: int) -> None:
-        """Move to the next or previous task."""
-        self.move_cursor(self.cursor[0], self.cursor[1] + direction)
-
-    def action_fold(self) -> None:
-        """Fold the action under the cursor, or all actions if there is none."""
-        if not self.store.outline.fold(self.cursor[1]):
-            self.notify("No action to fold.")
-        self.paint(None)
-
-    def action_unfold(self) -> None:
-        """Unfold the action under the cursor, or all actions if there is none."""
-        self.store.outline.unfold(self.cursor[1])
-        self.paint(None)
-
-    def action_zoom(self) -> None:
-        """Maximize or restore the focused pane."""
-        if self.screen.maximized is not None:
-            self.screen.minimize()
-        elif self.focused is not None:
-            self.screen.maximize(self.focused, container=False)
-        self.call_after_refresh(self.paint, None)
-
-    def action_sort(self) -> None:
-        """Cycle through the target sort orders."""
-        self.sorting = ORDERS[(ORDERS.index(self.sorting) + 1) % len(ORDERS)]
-        self.notify(f"Targets: {self.sorting}", timeout=2)
-        self.paint(None)
+            super().action_back()
 
     def action_help(self) -> None:
-        """Show the key reference."""
-        self.push_screen(TextDialog("Keys", help_lines(self.key_overrides), indent=18))
+        """Show the keys, beginning with those of the current screen or dialog."""
+        if not isinstance(self.screen, HelpDialog):
+            self.push_screen(HelpDialog(self.screen, self.key_overrides, at_home=self.at_home))
 
-    def action_cancel(self) -> None:
-        """Ask what to cancel: the task under the cursor, its target, or the run."""
-        if not self._reject_if_other_run():
-            cancel.ask(self)
-
-    def action_cancel_run(self) -> None:
-        """Ask whether to cancel the run."""
-        if not self._reject_if_other_run():
-            cancel.ask_run(self)
-
-    def _reject_if_other_run(self) -> bool:
-        """Return True, with a hint, if the run list has a different run selected."""
-        other_run_selected = (
-            isinstance(self.screen, ConsoleScreen) and self.screen.other_run_selected
-        )
-        if other_run_selected:
-            message = "This key acts on the open run. Press enter to open the selected one."
-            self.notify(message)
-        return other_run_selected
-
-    def action_cancelling(self) -> None:
-        """Open the cancellation progress dialog."""
-        if self.store.cancels.requests or self.pending:
-            cancel.show(self)
-        else:
-            self.notify("Nothing is being cancelled.")
+    def action_command_palette(self) -> None:
+        if not CommandPalette.is_open(self):  # pyright: ignore[reportArgumentType]
+            self.push_screen(CommandPalette(id="--command-palette"))
 
     def action_interrupt(self) -> None:
-        """Handle Ctrl-C. Repeated presses ask, cancel, kill and finally quit."""
-        cancel.interrupt(self)
-
-    def action_retry(self) -> None:
-        """Ask what to retry: the selected task, its target or all unfinished tasks."""
-        if not self._reject_if_other_run():
-            retry.ask(self)
-
-    def action_retry_all(self) -> None:
-        """Ask whether to retry all unfinished tasks."""
-        if not self._reject_if_other_run():
-            retry.ask_all(self)
-
-    def action_command(self) -> None:
-        """Ask for a script to run on the marked targets."""
-        script.ask(self)
+        """Handle Ctrl-C: stop background work, or else quit or cancel the displayed run."""
+        is_working = self.jobs.activities if self.at_home else _STARTING in self.jobs.activities
+        if is_working and isinstance(self.screen, BaseScreen):
+            self.action_back()
+        elif self.at_home:
+            self.finish()
+        else:
+            cancel.interrupt(self)
 
     def action_leave(self) -> None:
-        """Quit, asking first if the run is still active."""
-        if not self.active:
-            self.exit_to(None)
+        """Quit, asking first if the displayed run is still active."""
+        if self.at_home or not self.active:
+            self.finish()
         elif not isinstance(self.screen, ChoiceDialog):
             cancel.ask_leave(self)
 
-    def show_targets(self, query: str, rows: Sequence[int] = ()) -> None:
-        """Open the run screen, filtered by ``query`` or to exactly ``rows``."""
-        self.action_go("run")
-        targets.set_filter(self, query, rows)
+    def finish(self, code: int | None = None) -> None:
+        if self._open_folder == self._main_run:
+            self._main_code = self._run_code() if code is None else code
+            if not self.at_home:
+                self.exit(self._main_code)
+                return
+        recorded = _recorded_code(self._main_run)
+        self.exit(self._main_code if recorded is None else recorded)
 
-    def apply_approved(self) -> None:
-        """Ask whether to apply the changes selected in the review."""
-        review.ask(self)
+    def _run_code(self) -> int:
+        """Return the open run's exit code: 0 while it runs, and 70 if its engine died."""
+        if (finished := self.store.grid.finished) is not None:
+            return finished.exit_code
+        if self._open_folder is not None and not self.bridge.feed.live:  # not read to its end
+            recorded = _recorded_code(self._open_folder)
+            return EXIT_BUG if recorded is None else recorded
+        return EXIT_BUG if self.bridge.ended else 0
 
-    def show_run(self, folder: Path) -> None:
-        """Switch to another run, keeping the selected target. The current run continues."""
-        if folder.name == self.options.run_id:
-            self.action_go("run")
-        else:
-            target_args = [f"--target={selected}"] if (selected := self.selection.selected) else []
-            self.exit_to([SHOW, str(folder), *target_args])
+    def closing_lines(self) -> list[str]:
+        """Return what to print on exit: the displayed run's result, and the other live runs."""
+        others = self._visited - {self._open_folder}
+        if self.at_home and self._open_folder is not None:
+            others.add(self._open_folder)
+        lines = [] if self.at_home else [*self._earlier_summaries, *self._summary()]
+        return lines + [reopen_hint(folder) for folder in sorted(others) if is_listening(folder)]
 
-    def action_home_screen(self) -> None:
-        """Switch to the home screen. The run continues."""
-        if self.options.record:
-            self.exit_to([HOME])
-        else:
-            self.notify("A recorded scenario has no project.")
+    def _summary(self, *, has_next_run: bool = False) -> list[str]:
+        return exit_summary(
+            self.store,
+            self.options.record_display_path,
+            self.options.run_id,
+            disconnected=self.bridge.ended,
+            replay=not self.bridge.feed.live,
+            cancelled="" in self.pending,
+            has_next_run=has_next_run,
+            partly_retried=self.partly_retried_run(),
+        )
 
-    def action_kill(self) -> None:
-        """Ask the engine to kill the tasks that are being cancelled."""
-        cancel.kill(self)
 
-    def action_find(self) -> None:
-        """Prompt for an output search, or for a filter on the wire screen."""
-        if isinstance(self.screen, WireScreen):
-            self.screen.action_ask()
-        else:
-            output.ask_find(self)
-
-    def action_filter(self) -> None:
-        """Prompt for a filter on the output or the frames."""
-        if isinstance(self.screen, WireScreen):
-            self.screen.action_ask()
-        else:
-            output.ask_filter(self)
-
-    def action_mark(self) -> None:
-        """Mark a line of the output."""
-        if (view := output.visible_log(self)) is not None:
-            view.toggle_mark()
-
-    def action_go_mark(self) -> None:
-        """Go to the next marked line of the output."""
-        if (view := output.visible_log(self)) is not None:
-            view.next_mark()
-
-    def action_follow(self) -> None:
-        """Toggle following the running task and the end of its output."""
-        if isinstance(self.screen, WireScreen):
-            self.screen.toggle_follow()
-        view = output.visible_log(self)
-        if view is not None:
-            follow = not (self.selection.follows_run and view.viewport.follow)
-            if follow != view.viewport.follow:
-                view.toggle_follow()
-            self.selection.follow(follow)
-            self.paint(self.collect())
-
-    def action_wrap(self) -> None:
-        """Toggle line wrapping."""
-        if (view := output.visible_log(self)) is not None:
-            view.toggle_wrap()
-
-    def action_time(self) -> None:
-        """Cycle through the timestamp modes."""
-        if (view := output.visible_log(self)) is not None:
-            view.next_time()
-
-    def action_diff(self) -> None:
-        """Show the selected task's diff."""
-        row, column = self.subject
-        grid = self.store.grid
-        if grid.has_cell(row, column):
-            reader = self.bridge.reader((grid.rows[row].target, grid.columns[column].key))
-            lines = task_diff(self.store, row, column, reader.changed_items())
-            self.push_screen(TextDialog(cell_title(self.store, row, column), lines))
-
-    def action_params(self) -> None:
-        """Show the selected task's params and source location."""
-        task_source.show(self)
-
-    def action_edit(self) -> None:
-        """Open the line of the task under the cursor in the operator's editor."""
-        task_source.edit(self)
-
-    def action_copy(self) -> None:
-        """Copy the selection, or else the visible lines."""
-        output.copy_visible(self)
-
-    def action_copy_all(self) -> None:
-        """Copy the whole output of the task."""
-        output.copy_all(self)
-
-    def action_export(self) -> None:
-        """Write the output of the task to a file."""
-        if (path := output.export_current(self)) is not None:
-            self.notify(f"Written to {display_path(path)}")
-
-    def action_pager(self) -> None:
-        """Open the output of the task in the operator's pager."""
-        if (path := output.export_current(self)) is not None:
-            output.open_pager(self, path)
+def _recorded_code(folder: Path | None) -> int | None:
+    with suppress(OSError):
+        if folder is not None and (finished := read_run(folder).finished) is not None:
+            return finished.exit_code
+    return None

@@ -1,4 +1,4 @@
-"""The behaviour that the home screen and the run console share: themes, input and signals."""
+"""The part of the application that handles themes, input and signals."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from preflight_tui.console.keys.table import keymap
 from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.textual_adapter import AppAdapter
-from preflight_tui.console.theme import THEMES, start_theme
+from preflight_tui.console.theme import THEMES, save_theme, start_theme
 from preflight_tui.views.sanitize import plain_lines
 from preflight_tui.views.states import ascii_symbols, in_ascii
 
@@ -29,10 +29,9 @@ _EXIT_TIMEOUT_S = 2.0  # force the exit this long after a termination signal
 
 
 class BaseApp(AppAdapter):
-    """The base class of both applications."""
+    """A themed application that takes keys one at a time and exits cleanly on signals."""
 
     TITLE = "preflight"
-    COMMAND_PALETTE_BINDING = "ctrl+p"
     CSS = """
     .-ascii ListPane, .-ascii Matrix, .-ascii OutputPane { border: ascii $frame; }
     .-ascii ListPane:focus, .-ascii Matrix:focus,
@@ -75,6 +74,10 @@ class BaseApp(AppAdapter):
             self.call_later(self.run_action, "interrupt")
         for problem in self._key_problems:
             self.notify(problem, severity="warning", timeout=10)
+
+    def collect_garbage(self) -> None:
+        """Run a full collection if one is due and the operator is not typing."""
+        self.gc_scheduler.collect_if_due(self.monotonic() - self._input_at)
 
     def input_arrived(self) -> None:
         """React to a key or click before it is handled."""
@@ -149,8 +152,12 @@ class BaseApp(AppAdapter):
             await super().on_event(event)
 
     def action_theme(self, name: str) -> None:
-        """Switch the theme."""
+        """Switch the theme, also for later sessions."""
         self.theme = name
+        try:
+            save_theme(name)
+        except OSError as exc:
+            self.notify(f"The theme was not saved: {exc}", severity="warning")
 
     def action_mouse(self) -> None:
         """Toggle mouse reporting. While it is off, the terminal's own selection works."""

@@ -18,21 +18,10 @@ from pathlib import Path
 from typing import NamedTuple, TextIO
 
 from preflight.events.history import new_run_id
-from preflight.secrets.prompts import question_for
 from preflight.system.duplex import pair
 from preflight.system.spawn import interrupt, module_command, start_detached
 
 LOG_NAME = "engine.log"
-
-answers: dict[str, str] = {}
-"""Answers to the engine's secret prompts, held in this process's memory only."""
-
-
-def forget_secret_vars() -> None:
-    """Forget the secret variables, because one was rejected and may have been mistyped."""
-    prefix = question_for("\n").partition("\n")[0]
-    for question in [prompt for prompt in answers if prompt.startswith(prefix)]:
-        del answers[question]
 
 
 class ChildExit(NamedTuple):
@@ -42,10 +31,11 @@ class ChildExit(NamedTuple):
     output: str
 
 
-def start(argv: list[str]) -> Path | ChildExit:
+def start(argv: list[str], answers: dict[str, str]) -> Path | ChildExit:
     """Start an engine and return its run directory once a console can attach.
 
-    Ctrl-C during start-up is forwarded to the engine, which exits or cancels the run.
+    Prompts are answered from ``answers``, or else on the terminal and added to it. Ctrl-C during
+    start-up is forwarded to the engine, which exits or cancels the run.
     """
     pressed: list[int] = []
     previous = signal.signal(signal.SIGINT, lambda number, _frame: pressed.append(number))
@@ -55,7 +45,7 @@ def start(argv: list[str]) -> Path | ChildExit:
         if pressed:
             child.interrupt()
         while question := child.next_question(sys.stderr):
-            child.answer(_answer(question))
+            child.answer(_answer(question, answers))
     finally:
         signal.signal(signal.SIGINT, previous)
     return child.result()
@@ -144,7 +134,7 @@ class Child:
         return ChildExit(code if code >= 0 else 128 - code, output)
 
 
-def _answer(question: str) -> str | None:
+def _answer(question: str, answers: dict[str, str]) -> str | None:
     """Return the cached answer or prompt for it. Return None on Ctrl-C."""
     if question not in answers:
         previous = signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -20,7 +20,7 @@ from preflight_tui.views.store import Changes, Store
 
 
 class Options(NamedTuple):
-    """The console's start-up options."""
+    """The console's start-up options, and those of the open run."""
 
     ascii: bool = False
     """Whether to draw symbols and borders in ASCII."""
@@ -30,6 +30,7 @@ class Options(NamedTuple):
     """The time zone for display. None is local time."""
     theme: str = ""
     report: Path | None = None
+    """Where a crash is reported while no run is displayed."""
     run_id: str = ""
     record: str = ""
     replay: bool = False
@@ -38,8 +39,8 @@ class Options(NamedTuple):
     """Whether to open the review screen when the check finishes."""
     target: str = ""
     """The target to select initially."""
-    from_home: bool = False
-    """Whether the operator came from the home screen."""
+    executable_folder: Path = Path()
+    """The folder of the program that the operator started, which is searched for plugins."""
 
     @property
     def run_folder(self) -> Path:
@@ -67,6 +68,8 @@ class Console(App[int]):
     store: Store
     bridge: Bridge
     options: Options
+    at_home: bool
+    """Whether the project is displayed instead of a run."""
     key_overrides: dict[str, str]
     """The user's key overrides by action ID."""
     pending: dict[str, float]
@@ -100,8 +103,20 @@ class Console(App[int]):
         """Return the changes accumulated since the last paint."""
 
     @abstractmethod
-    def exit_to(self, command: list[str] | None) -> None:
-        """Exit and have the launcher run ``command``, if any."""
+    def collect_garbage(self) -> None:
+        """Run a full collection if one is due and the operator is not typing."""
+
+    @abstractmethod
+    def redraw(self) -> None:
+        """Update the visible screen, be it the project's or a run's."""
+
+    @abstractmethod
+    def start_run(self, argv: list[str]) -> None:
+        """Start an engine with a command line and open its run, or show why it did not start."""
+
+    @abstractmethod
+    def finish(self, code: int | None = None) -> None:
+        """Exit with the code of the run that was started last. ``code`` replaces the open run's."""
 
     @property
     @abstractmethod
@@ -139,8 +154,8 @@ class Console(App[int]):
         """Ask whether to apply the changes selected in the review."""
 
     @abstractmethod
-    def show_run(self, folder: Path) -> None:
-        """Show another run of this project."""
+    def show_run(self, folder: Path, target: str = "") -> None:
+        """Show a run, with ``target`` selected. The run that was open continues."""
 
 
 def console(node: DOMNode) -> Console:

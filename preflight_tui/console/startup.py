@@ -13,8 +13,6 @@ from preflight.system.signals import HANG_UP, block_sigint
 from preflight.system.terminal import encoding, flush_input, wait_for_hangup
 from preflight_tui.console.base_app import BaseApp
 
-REPORT_NAME = "console-error.txt"
-
 
 def run_app(app: BaseApp, args: argparse.Namespace) -> int | None:
     """Run an application and return its exit code, or report its crash and return None."""
@@ -31,7 +29,7 @@ def run_app(app: BaseApp, args: argparse.Namespace) -> int | None:
     finally:
         sys.stdout.flush()
     if code is None:
-        where = f": {app.options.report}" if app.options.report is not None else ""
+        where = f": {app.crash_report}" if app.crash_report is not None else ""
         # the UI has closed
         print(f"the console crashed with an internal error{where}", file=sys.stderr)  # noqa: T201
     return code
@@ -56,10 +54,7 @@ def parse_arguments(argv: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument("--review", action="store_true")
     parser.add_argument("--speed", type=float, default=0.0)
     parser.add_argument("--no-mouse", action="store_true")
-    parser.add_argument("--note", default="")
-    parser.add_argument("--target", default="")
-    parser.add_argument("--from-home", action="store_true")
-    parser.add_argument("--executable-folder", type=Path)
+    parser.add_argument("--executable-folder", type=Path, default=Path())
     args = parser.parse_args(argv)
     if args.no_color:
         os.environ["NO_COLOR"] = "1"

@@ -142,6 +142,10 @@ class AppAdapter(App[int]):
         if sequence and self._driver is not None:
             self._driver.write(sequence)
 
+    def forget_screen(self, name: str) -> None:
+        """Uninstall a screen even if it is displayed, so that it is removed when it is replaced."""
+        del self._installed_screens[name]
+
     def toggle_mouse(self) -> bool:
         """Toggle mouse reporting and return whether it is now on. This survives a suspend."""
         driver = self._driver
@@ -158,6 +162,7 @@ class AppAdapter(App[int]):
         """Save the traceback and exit. Textual would print it with locals, which expose secrets."""
         if self.crash_report is not None:
             with suppress(OSError):
+                self.crash_report.parent.mkdir(parents=True, exist_ok=True)
                 self.crash_report.write_text(traceback.format_exc(), encoding="utf-8")
         self.panic()
 

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import os
+from pathlib import Path
 
 from rich.style import Style
 from textual.color import Color
 from textual.theme import BUILTIN_THEMES, Theme
+
+from preflight.system.atomic import atomic_write
+from preflight.system.paths import user_folder
 
 DARK = Theme(
     name="preflight-dark",
@@ -118,11 +122,25 @@ STYLES: dict[str, tuple[str, str]] = {
 
 
 def start_theme() -> str:
-    """Return the initial theme: ANSI under NO_COLOR, otherwise ``TEXTUAL_THEME`` or dark."""
+    """Return the initial theme: ANSI under NO_COLOR, else ``TEXTUAL_THEME`` or the saved one."""
     requested = os.environ.get("TEXTUAL_THEME", "").split(",")[0].strip()
     if "NO_COLOR" in os.environ:
         return ANSI.name
-    return requested or DARK.name
+    try:
+        return requested or _saved_path().read_text("utf-8-sig", "replace").strip()
+    except OSError:
+        return DARK.name
+
+
+def save_theme(name: str) -> None:
+    """Save the theme that later sessions start with."""
+    path = _saved_path()
+    path.parent.mkdir(parents=True, exist_ok=True)
+    atomic_write(path, f"{name}\n".encode())
+
+
+def _saved_path() -> Path:
+    return user_folder("XDG_CONFIG_HOME", ".config") / "theme"
 
 
 def paint_style(name: str, variables: dict[str, str]) -> Style:

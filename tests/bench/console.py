@@ -15,6 +15,7 @@ from preflight.events import Change, TaskStarted, encode
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import MemoryFeed
+from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.demo.scene import Scene
@@ -39,7 +40,7 @@ def console(lines: list[bytes], options: Options | None = None) -> ConsoleApp:
     for line in lines:
         feed.record.add(line)
     store.feed_all(lines)
-    app = ConsoleApp(Bridge(store, feed, feed.record), options)
+    app = ConsoleApp(RunSource(Bridge(store, feed, feed.record)), options)
     app.gc_scheduler.install()
     return app
 

@@ -10,9 +10,9 @@ import pytest
 from textual.command import CommandPalette
 
 from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.base_app import BaseApp
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import MemoryFeed
+from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.demo.scenes import SCENES
@@ -24,10 +24,19 @@ from tests.tui.pilot import DeterministicPilot
 _POLL_S = 0.01
 
 
+class RecordingApp(ConsoleApp):
+    """A console that records the command of the next run instead of starting an engine."""
+
+    next_command: list[str] | None = None
+
+    def start_run(self, argv: list[str]) -> None:
+        self.next_command = argv
+
+
 class Console:
     """A console under test, with its app, feed and screen text."""
 
-    def __init__(self, app: BaseApp, feed: MemoryFeed | None = None) -> None:
+    def __init__(self, app: ConsoleApp, feed: MemoryFeed | None = None) -> None:
         self.app = app
         self.feed = feed
         self.pilot = DeterministicPilot(app)
@@ -46,11 +55,22 @@ class Console:
         await self.until(lambda: not any(isinstance(job.node, CommandPalette) for job in workers))
         await self.pilot.pause()
 
+    async def click(self, text: str) -> None:
+        """Click the last occurrence of a text."""
+        lines = self.text.splitlines()
+        row = max(number for number, line in enumerate(lines) if text in line)
+        await self.click_at(lines[row].rindex(text), row)
+
+    async def click_at(self, x: int, y: int) -> None:
+        """Click a cell and wait for the effects."""
+        await self.pilot.click(offset=(x, y))
+        await self.press()
+
     async def until(self, condition: Callable[[], object]) -> None:
         """Wait until a condition holds."""
         async with default_timeout():
             while not condition():
-                if isinstance(self.app, ConsoleApp):
+                if not self.app.at_home:
                     self.app.tick()
                 await self.pilot.pause(_POLL_S)
 
@@ -87,7 +107,6 @@ async def open_console(
     live: bool = True,
     options: Options | None = None,
     user_keys: dict[str, str] | None = None,
-    note: str = "",
     keys: tuple[str, ...] = (),
     time_sliced: bool = False,
 ) -> AsyncGenerator[Console]:
@@ -98,11 +117,10 @@ async def open_console(
     """
     monotonic = time.monotonic if time_sliced else lambda: 0.0
     feed = MemoryFeed(lines, live=live)
-    app = ConsoleApp(
-        Bridge(Store(EngineClock()), feed, feed.record, monotonic=monotonic),
+    app = RecordingApp(
+        RunSource(Bridge(Store(EngineClock()), feed, feed.record, monotonic=monotonic)),
         options or Options(run_id="7f3a"),
         user_keys=UserKeys(user_keys or {}, []),
-        note=note,
     )
     async with app.run_test(size=size, notifications=True):
         console = Console(app, feed)
@@ -112,6 +130,15 @@ async def open_console(
         app.paint(None)
         await console.pilot.pause()
         await console.press(*keys)
+        yield console
+
+
+@asynccontextmanager
+async def open_app(app: ConsoleApp, size: tuple[int, int] = (80, 24)) -> AsyncGenerator[Console]:
+    """Open an application that has no in-memory feed."""
+    async with app.run_test(size=size, notifications=True):
+        console = Console(app)
+        await console.pilot.pause()
         yield console
 
 

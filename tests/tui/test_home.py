@@ -5,20 +5,19 @@ from __future__ import annotations
 import asyncio
 import shutil
 import socket
-from contextlib import asynccontextmanager
 from pathlib import Path
 
 import pytest
 
 from preflight.project.playbook.discovery import find_playbooks
-from preflight_tui.console.home.app import HomeApp
-from preflight_tui.console.home.model import load_overview
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.table import TABLE, bound
 from preflight_tui.console.keys.user_keys import load_user_keys
 from screenshots.home_scenes import FixedHome
 from tests.support.waiting import default_timeout
-from tests.tui.harness import Console
+from tests.tui.harness import open_app
 from tests.tui.terminal import ROOT
 
 CONFIG = """\
@@ -32,13 +31,8 @@ inventory:
 PLAYBOOK = 'tasks:\n  - {name: one, shell: {cmd: echo, args: ["{{ vars.page }}"]}}\n'
 
 
-@asynccontextmanager
-async def home(app=None):
-    app = app or HomeApp(load_overview(Path.cwd()))
-    async with app.run_test(size=(80, 24), notifications=True):
-        ui = Console(app)
-        await ui.pilot.pause()
-        yield ui
+def home(app=None):
+    return open_app(app or ConsoleApp())
 
 
 @pytest.fixture(autouse=True)
@@ -82,7 +76,7 @@ async def test_refresh_can_be_stopped_and_shows_reachability(listener):
         with connection:
             await ui.sees("contacting 2 targets")
             await ui.press("escape")
-            await ui.until(lambda: not ui.app.activities)
+            await ui.until(lambda: not ui.app.jobs.activities)
         listener.close()
         await ui.press("r")
         await ui.sees("1 up", "1 down")
@@ -125,9 +119,9 @@ async def test_escape_at_a_secret_prompt_starts_no_run():
         ui.app.start_run(["apply", "site.yml", "-t", "here", "--secret-var=page"])
         await ui.sees("Value of the secret variable page")
         await ui.press("x", "escape")
-        await ui.until(lambda: not ui.app.activities)
+        await ui.until(lambda: not ui.app.jobs.activities)
         await ui.sees("Targets (2)", "not contacted yet")
-        assert (ui.app.next_run, ui.app.answers) == ([], {})
+        assert (ui.app.at_home, ui.app.jobs.answers) == (True, {})
     assert not Path(".preflight/runs").exists()
 
 
@@ -138,7 +132,7 @@ async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
         await ui.press("2", "a", "a", "enter")
         await ui.press("1", "F", "z", "enter", "2", "a", "y", "c")
         await ui.sees("No target is selected")
-        app.choices.query, app.choices.marked = "", {"removed-from-inventory"}
+        app.home.choices.query, app.home.choices.marked = "", {"removed-from-inventory"}
         await ui.press("a", "y")
         assert started == []
         await ui.press("t", *"shop", "enter", "t", "z", "enter", "T", *"a,!b", "enter")
@@ -160,8 +154,8 @@ async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
 )
 def test_the_filter_chooses_targets(query, names):
     app = FixedHome("museum", Options())
-    app.choices.query = query
-    assert app.chosen_names() == names
+    app.home.choices.query = query
+    assert app.home.chosen_names() == names
 
 
 async def test_help_palette_and_a_tiny_terminal():
@@ -176,12 +170,13 @@ async def test_help_palette_and_a_tiny_terminal():
         await ui.press("1", "2", "3", "4")
         await ui.pilot.resize_terminal(80, 24)
         await ui.press("enter")
-        assert ui.app.next_run == ["91bd"]  # live, though not the newest
+        assert ui.app.options.run_id == "91bd"  # live, though not the newest
 
 
 def test_every_global_key_has_an_action():
     actions = [key.action.partition("(")[0] for key in TABLE if "home" in bound(key)]
-    assert [name for name in actions if not hasattr(HomeApp, f"action_{name}")] == []
+    known = {*dir(ConsoleApp), *dir(HomeScreen)}
+    assert [name for name in actions if f"action_{name}" not in known] == []
 
 
 def test_a_rebound_run_key_does_not_conflict_with_a_home_key(tmp_path, monkeypatch):
@@ -202,7 +197,7 @@ def test_playbooks_are_found_by_content(tmp_path):
 
 async def test_a_playbook_with_targets_runs_only_on_those():
     Path("site.yml").write_text(f"targets: hall\n{PLAYBOOK}")
-    app, started = HomeApp(load_overview(Path.cwd())), []
+    app, started = ConsoleApp(), []
     app.start_run = started.append
     async with home(app) as ui:
         await ui.press("2")

@@ -9,6 +9,7 @@ import pytest
 from preflight.events import TaskFinished, decode, encode
 from preflight.plan.completed_tasks import Retry, done_tasks
 from preflight.request import Request, save_request
+from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import partly_retried_run
 from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
 from preflight_tui.console.screens.summary import SummaryScreen
@@ -32,18 +33,17 @@ from tests.tui.harness import Opener, scene_lines
         (["r", "down", "enter"], "web-003/t07"),
     ],
 )
-async def test_confirmed_retry_exits_with_the_retry_path(
+async def test_confirmed_retry_starts_with_the_retry_path(
     console: Opener, keys: list[str], path: str
 ) -> None:
     async with console(scene_lines("failures"), live=False) as ui:
         await ui.press(*keys)
-        await ui.until(lambda: not ui.app.is_running)
+        await ui.until(lambda: ui.app.next_command)
         assert ui.app.next_command == [
             "retry",
             str(Path.cwd()),
             *([f"--only={path}"] if path else []),
         ]
-        assert ui.app.return_value == 1
 
 
 async def test_dialog_describes_the_retry_and_defaults_to_no(console: Opener) -> None:
@@ -113,12 +113,12 @@ async def test_key_bar_changes_when_the_run_ends(console: Opener) -> None:
         assert "c cancel" not in ui.text
 
 
-async def test_failed_retry_start_is_shown_on_opening(console: Opener) -> None:
-    async with console(
-        scene_lines("failures"), live=False, note="site.yml:3: bad\x1b[2J\nand more"
-    ) as ui:
+async def test_failed_retry_start_is_shown(console: Opener) -> None:
+    async with console(scene_lines("failures"), live=False) as ui:
+        ConsoleApp.start_run(ui.app, ["retry", "gone\x1b[2J"])
+        await ui.sees("The retry did not start", "gone")
         assert isinstance(ui.app.screen, TextDialog)
-        await ui.sees("The retry did not start", "site.yml:3: bad", "and more")
+        assert "\x1b" not in ui.text
 
 
 @pytest.mark.parametrize("name", sorted(SCENES))

@@ -43,21 +43,18 @@ async def test_list_updates_when_another_run_finishes(
         await ui.sees("ok         01:05  apply      5 of 6  site.yml")
 
 
-async def test_switching_runs_keeps_the_selected_target(console: Opener, tmp_path: Path) -> None:
-    async with console(scene_lines("running"), keys=("down", "down")) as ui:
+@pytest.mark.parametrize("keys", [(), ("down", "down")])
+async def test_switching_runs_keeps_a_selected_target(
+    console: Opener, tmp_path: Path, keys: tuple[str, ...]
+) -> None:
+    (tmp_path / "events.ndjson").write_bytes(b"\n".join(scene_lines("failures")) + b"\n")
+    async with console(scene_lines("running"), keys=("5", "1", *keys)) as ui:
         target = ui.app.store.grid.rows[ui.app.cursor[0]].target
-        ui.app.show_run(tmp_path / "other")
-        assert ui.app.next_command is not None
-        assert ui.app.next_command[1:] == [str(tmp_path / "other"), f"--target={target}"]
-    options = Options(run_id="other", target=target)
-    async with console(scene_lines("failures"), live=False, options=options) as ui:
-        await ui.sees(f"▸{target}")
-
-
-async def test_switching_while_following_passes_no_target(console: Opener, tmp_path: Path) -> None:
-    async with console(scene_lines("running")) as ui:
-        ui.app.show_run(tmp_path / "other")
-        assert ui.app.next_command == ["show", str(tmp_path / "other")]
+        ui.app.show_run(tmp_path)
+        await ui.sees("FINISHED WITH FAILURES")
+        assert ui.app.selection.selected == (target if keys else "")
+        await ui.press("5", "6")
+        await ui.sees("Problems (4)")
 
 
 async def test_run_actions_are_refused_while_another_run_is_selected(

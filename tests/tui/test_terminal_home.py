@@ -44,16 +44,17 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         press("i", "Targets (1)", "not contacted yet")
         press("Space 2", "site.yml", "✓ valid")
 
-        press("c", "7 review", "H home")
+        press("c", "7 review", "H Home")
         wait_until(summary_path(folder).exists)
         summary_path(folder).unlink()  # as after an upgrade
-        press("H", "1 up", "1 drifted", "2 would change", "1 marked")
+        press("H", "Playbooks (1)")
+        press("1", "1 up", "1 drifted", "2 would change", "1 marked")
         assert not welcome.exists()
 
         press("2 r", "␣ select")
         press("a Enter", "Apply them")
-        press("a", "APPLY", "H home")
-        press("H", "applied", "none")
+        press("a", "APPLY", "FINISHED")
+        press("H 1", "applied", "none")
         assert welcome.read_text() == "Welcome to this-machine\n"
 
         press("2 e", "vars.pin is not defined")
@@ -66,7 +67,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         press("L", "length 9")
         press("C", "Cancel")
         press("C", "Cancelled", "CANCELLED")
-        press("Escape H", "Targets (1)", "cancelled", "1 task failed or not checked")
+        press("Escape H 1", "Targets (1)", "cancelled", "1 task failed or not checked")
         press("q", "exit code 130")
         terminal.assert_restored()
     assert record(folder)[-1]["status"] == "cancelled"

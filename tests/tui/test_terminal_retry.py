@@ -61,7 +61,7 @@ def test_fixed_failure_is_retried_from_the_console(tmp_path: Path) -> None:
         terminal.keys("6")
         terminal.sees("a retry of", "No problems.")
         terminal.keys("q")
-        terminal.sees("finished with failures in", "starting the next run", "exit code 0")
+        terminal.sees("finished with failures in", "exit code 0")
         terminal.sees("Gate: finished in")
         until(lambda: terminal.title == before, lambda: terminal.title)
         terminal.assert_restored()

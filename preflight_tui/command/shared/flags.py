@@ -260,9 +260,15 @@ def add_output_flags(
     )
     add("--no-color", dest="color", action="store_const", const="never", help=SUPPRESS)
     if console:
-        add("--ascii", action="store_true", help="draw the console with ASCII characters only")
-        themes = ("dark", "light", "contrast", "ansi")
-        add("--theme", choices=themes, default="", help="the console's colour theme")
+        add_console_flags(parser)
+
+
+def add_console_flags(parser: ArgumentParser) -> None:
+    """Add the flags that choose how the console is drawn."""
+    add = parser.add_argument
+    add("--ascii", action="store_true", help="draw the console with ASCII characters only")
+    themes = ("dark", "light", "contrast", "ansi")
+    add("--theme", choices=themes, default="", help="the console's colour theme")
 
 
 def _comma_list(text: str) -> list[str]:

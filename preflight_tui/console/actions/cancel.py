@@ -83,7 +83,7 @@ def ask_leave(app: Console) -> None:
         cancel(app, "")
 
     answers = [
-        Answer("d", "Detach: the run continues", lambda: app.exit(0)),
+        Answer("d", "Detach: the run continues", lambda: app.finish(0)),
         Answer("C", "Cancel the run and quit", cancel_and_quit),
     ]
     ChoiceDialog("Quit", lines, *answers, decline="Stay", live=True).open(app)
@@ -92,9 +92,9 @@ def ask_leave(app: Console) -> None:
 def interrupt(app: Console) -> None:
     """Handle Ctrl-C. Repeated presses ask, cancel, kill and finally quit."""
     if not app.active:
-        app.exit_to(None)
+        app.finish()
     elif app.kill_requested:
-        app.exit(EXIT_CANCELLED)
+        app.finish(EXIT_CANCELLED)
     elif "" in app.store.cancels.requests or "" in app.pending:
         kill(app)
     elif not (isinstance(app.screen, ChoiceDialog) and app.screen.interrupt()):

@@ -6,14 +6,20 @@ from collections.abc import Mapping
 from functools import partial
 from typing import NamedTuple
 
-from textual.binding import Binding
 from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
 from textual.dom import DOMNode
 from textual.markup import escape
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import SECTIONS, TABLE, Key, bound, key_name, section_of
+from preflight_tui.console.keys.table import (
+    SECTIONS,
+    TABLE,
+    Key,
+    bound_actions,
+    key_name,
+    section_of,
+)
 
 
 class Command(NamedTuple):
@@ -29,13 +35,12 @@ class KeyCommands(Provider):
 
     def _commands(self) -> list[Command]:
         app, key_overrides = console(self.screen), console(self.screen).key_overrides
+        available = bound_actions(self.focused or self.screen)
         actions = [
-            Command(_label(key, key_overrides), key.action, node)
+            Command(_label(key, key_overrides), *available[key.id])
             for title, _ in SECTIONS
             for key in TABLE
-            if section_of(key.id) == title
-            for node in (app, self.screen, self.focused)
-            if node is not None and _offers(node, key)
+            if section_of(key.id) == title and key.id in available and not _is_navigation(key)
         ]
         themes = sorted(app.available_themes, key=lambda name: ("preflight" not in name, name))
         return actions + [Command(f"theme: {name}", f"theme('{name}')", app) for name in themes]
@@ -60,8 +65,5 @@ def _label(key: Key, overrides: Mapping[str, str]) -> str:
     return f"{key.text}  ({key_name(key.id, overrides)})"
 
 
-def _offers(node: DOMNode, key: Key) -> bool:
-    """Return whether to offer a node's binding. Navigation within a pane is omitted."""
-    ids = {binding.id for binding in type(node).BINDINGS if isinstance(binding, Binding)}
-    contexts = [context for context in bound(key) if f"{context}.{key.id}" in ids]
-    return bool(contexts) and (contexts == ["app"] or not key.id.startswith("nav."))
+def _is_navigation(key: Key) -> bool:
+    return key.id.startswith("nav.") or key.id == "palette"

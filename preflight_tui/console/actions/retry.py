@@ -88,5 +88,5 @@ def _can_retry(app: Console) -> bool:
 
 
 def _retry(app: Console, *paths: str) -> None:
-    """Exit to retry ``paths``, or the whole run if there are none."""
-    app.exit_to(["retry", str(app.options.run_folder), *(f"--only={path}" for path in paths)])
+    """Retry ``paths``, or the whole run if there are none."""
+    app.start_run(["retry", str(app.options.run_folder), *(f"--only={path}" for path in paths)])

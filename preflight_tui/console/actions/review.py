@@ -84,7 +84,7 @@ def _request_error(app: Console) -> str:
 
 
 def _apply(app: Console, *flags: str) -> None:
-    """Save the review and exit to run ``apply`` on it."""
+    """Save the review and run ``apply`` on it."""
     folder = app.options.run_folder
     path = folder / REVIEWED_NAME
     review = app.store.differences.review(app.options.run_id)
@@ -95,4 +95,4 @@ def _apply(app: Console, *flags: str) -> None:
     except OSError as exc:
         app.notify(f"Cannot write {path}: {exc.strerror or exc}", severity="error")
     else:
-        app.exit_to(["apply", *flags, "--reviewed", str(path)])
+        app.start_run(["apply", *flags, "--reviewed", str(path)])

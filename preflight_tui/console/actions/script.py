@@ -69,7 +69,7 @@ def _confirm(app: Console, request: Request, targets: list[str], script: str) ->
         except OSError as exc:
             app.notify(f"Cannot write {path}: {exc.strerror or exc}", severity="error")
             return
-        app.exit_to(["apply", str(path), *_arguments(request, targets)])
+        app.start_run(["apply", str(path), *_arguments(request, targets)])
 
     ChoiceDialog("Run a script", lines, Answer("r", label, run)).open(app)
 

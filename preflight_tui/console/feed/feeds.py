@@ -176,10 +176,12 @@ class LinkFeed(Feed):
         except LinkError:
             self.live = False
         else:
-            async for batch in self._client.batches():
-                self._position += sum(map(len, batch)) + len(batch)
-                yield batch
-            await self._client.close()
+            try:
+                async for batch in self._client.batches():
+                    self._position += sum(map(len, batch)) + len(batch)
+                    yield batch
+            finally:  # also if the operator opens another run
+                await self._client.close()
         async for batch in FileFeed(self._folder / RECORD_NAME).batches(self._position):
             if batch:
                 yield batch

@@ -25,12 +25,13 @@ _LIVE_STEP_NS = 10 * 10**9  # a growing record is read again at most this often
 
 
 class Choices(msgspec.Struct):
-    """The selections that survive a visit to a run. Tags and variables are by playbook."""
+    """The operator's selections. Tags and variables are by playbook."""
 
     query: str = ""
     marked: set[str] = set()
     worst_first: bool = False
     cursors: dict[str, str] = {}
+    """The row that a tab selects when it is next shown."""
     tags: dict[str, list[str]] = {}
     variables: dict[str, list[str]] = {}
 

@@ -62,7 +62,7 @@ class PlaybooksScreen(HomeScreen):
         self.home.validate_playbooks()
         paths = [str(path) for path in self.home.overview.playbooks]
         heading, *names = aligned(
-            ["file", *map(self._file_label, paths)], self.home.size.width // 3
+            ["file", *map(self._file_label, paths)], self.home.app.size.width // 3
         )
         lines: list[Parts] = [[(f"{heading}  {'status':<14}tasks  name", "muted")]]
         for path, name in zip(paths, names, strict=True):
@@ -104,7 +104,7 @@ class PlaybooksScreen(HomeScreen):
             Answer("a", "Apply: change everything that differs", self.action_apply),
         ]
         if self._command("check"):
-            ChoiceDialog("Run", self._scope_lines(), *answers).open(self.home)
+            ChoiceDialog("Run", self._scope_lines(), *answers).open(self.home.app)
 
     def _prompt(self, name: str, hint: str, text: str, accept: Callable[[str], None]) -> None:
         """Prompt for a choice. If ``accept`` rejects it, explain why and keep the old one."""
@@ -118,7 +118,7 @@ class PlaybooksScreen(HomeScreen):
             self.show()
 
         if self.selected:
-            self.home.push_screen(Prompt(name, plain(hint), text), submitted)
+            self.home.app.push_screen(Prompt(name, plain(hint), text), submitted)
 
     def action_choose_targets(self) -> None:
         """Prompt for targets and groups, and mark them."""
@@ -164,12 +164,12 @@ class PlaybooksScreen(HomeScreen):
     def action_check(self) -> None:
         """Start a dry run."""
         if command := self._command("check"):
-            self.home.start_run(command)
+            self.home.app.start_run(command)
 
     def action_review(self) -> None:
         """Start a dry run that ends in the review."""
         if command := self._command("apply", "--review"):
-            self.home.start_run(command)
+            self.home.app.start_run(command)
 
     def action_apply(self) -> None:
         """Show the equivalent command line, and apply after confirmation."""
@@ -182,10 +182,12 @@ class PlaybooksScreen(HomeScreen):
         count = pluralize(len(self._names()), "target")
         answers = [
             # Not "a": a repeated key press must not confirm.
-            Answer("y", f"Apply to {count}", lambda: home.start_run(command)),
-            Answer("c", "Copy the command", lambda: copy(home, line, home.folder / ".preflight")),
+            Answer("y", f"Apply to {count}", lambda: home.app.start_run(command)),
+            Answer(
+                "c", "Copy the command", lambda: copy(home.app, line, home.folder / ".preflight")
+            ),
         ]
-        ChoiceDialog("Apply", lines, *answers).open(home)
+        ChoiceDialog("Apply", lines, *answers).open(home.app)
 
     def _scope_lines(self) -> list[Parts]:
         names = join_names(self._names())

@@ -21,7 +21,7 @@ from preflight_tui.views.sanitize import one_line, plain, plain_output
 from preflight_tui.views.schema_fields import fields_of
 
 
-class PluginsScreen(HomeScreen):
+class ProjectPluginsScreen(HomeScreen):
     """Lists the plugins on the search path and shows their handshakes."""
 
     TAB = "plugins"
@@ -56,7 +56,7 @@ class PluginsScreen(HomeScreen):
     def _state(self, plugin: DiscoveredPlugin) -> tuple[PluginState, str]:
         """Return a plugin's state, and its version or the reason for its failure."""
         inspection = self.inspections.get(plugin)
-        if str(plugin.path) in self.home.activities:
+        if str(plugin.path) in self.home.jobs.activities:
             return "initializing", ""
         if inspection is None:
             return "failed" if plugin.problem else "discovered", plugin.problem
@@ -122,7 +122,7 @@ class PluginsScreen(HomeScreen):
             except ConfigError as exc:
                 self.notify(one_line(str(exc)), severity="error")
 
-        self.home.start_activity(self.selected, f"starting {plain(plugin.name)}", inspect)
+        self.home.jobs.start(self.selected, f"starting {plain(plugin.name)}", inspect)
 
 
 def _inspection_lines(inspection: Inspection) -> list[Parts]:

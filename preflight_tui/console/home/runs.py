@@ -9,20 +9,20 @@ from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.screens.runs import HEADING, run_line
 
 
-class RunsScreen(HomeScreen):
+class ProjectRunsScreen(HomeScreen):
     """Lists the runs that were recorded in the project or started from it."""
 
     TAB = "runs"
     HINTS: ClassVar = {"nav.open": "open", "home.last_run": "last run"}
     DEFAULT_CSS = """
-    RunsScreen #list { height: 1fr; max-height: 100%; }
-    RunsScreen #detail { display: none; }
+    ProjectRunsScreen #list { height: 1fr; max-height: 100%; }
+    ProjectRunsScreen #detail { display: none; }
     """
 
     def show_list(self) -> None:
         """Show the runs."""
         runs = sorted(self.home.overview.runs, key=lambda known: not known.is_live)
-        lines = [run_line(known, is_open=False, zone=self.home.options.zone) for known in runs]
+        lines = [run_line(known, is_open=False, zone=self.home.app.options.zone) for known in runs]
         empty = f"No runs yet. Press {self.key('home.playbooks')} to start one."
         self.list_pane.frame(f"Runs ({len(runs)})")
         self.set_rows(
@@ -33,4 +33,4 @@ class RunsScreen(HomeScreen):
     def on_list_pane_opened(self) -> None:
         """Open the selected run."""
         if self.selected:
-            self.home.open_run(Path(self.selected))
+            self.home.app.show_run(Path(self.selected))

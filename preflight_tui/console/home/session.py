@@ -1,62 +1,51 @@
-"""The state that the home screens share, and the commands that they start."""
+"""The state that the home screens share, and the watch on the project's files."""
 
 from __future__ import annotations
 
 import asyncio
 import time
-from abc import abstractmethod
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
 from preflight.engine.status import TargetStatus
-from preflight.errors import EXIT_CANCELLED
 from preflight.events import TaskSource
 from preflight.project.inventory.loader import host_selector
+from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.task_source import open_editor
-from preflight_tui.console.base_app import BaseApp
-from preflight_tui.console.engine_process import (
-    Child,
-    ChildExit,
-    with_run_id,
-)
 from preflight_tui.console.home.model import Choices, Overview, load_overview
 from preflight_tui.console.home.validation import Report, validate
-from preflight_tui.console.interface import Options
-from preflight_tui.console.keys.user_keys import UserKeys
-from preflight_tui.console.screens.dialogs import Prompt, TextDialog
+from preflight_tui.console.interface import Console
+from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views import fleet
-from preflight_tui.views.cells import abbreviate
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain, plain_output
+
+_WATCH_S = 2.0
+_AGE_REFRESH_S = 30.0
 
 
-class Session(BaseApp):
-    """The part of ``HomeApp`` that its screens use."""
+class Session:
+    """The project as it is displayed. It outlives visits to runs, with its screens."""
 
     def __init__(
         self,
+        app: Console,
+        jobs: Jobs,
         overview: Overview,
-        options: Options | None = None,
-        *,
-        choices: Choices | None = None,
-        keys: UserKeys | None = None,
-        executable_folder: Path = Path(),
+        screens: Mapping[str, Callable[[], BaseScreen]],
         now: Callable[[], float] = time.time,
     ) -> None:
-        super().__init__(options, keys)
+        self.app = app
+        self.jobs = jobs
+        self._screen_types = screens
+        self._screens: dict[str, BaseScreen] = {}
+        self._tab = "targets"
         self.overview = overview
         self.totals = fleet.totals(overview.targets)
-        self.choices = choices or Choices()
-        self.executable_folder = executable_folder
+        self.choices = Choices()
+        self.executable_folder = app.options.executable_folder
         self.now = now
         self.reports: dict[str, Report] = {}
         """The validation results by playbook path."""
-        self.answers: dict[str, str] = {}
-        """The secrets that were typed, which pass to the launcher for retries and reviews."""
-        self.next_run: list[str] = []
-        """The folder and console arguments of the run to open after exiting."""
-        self.activities: dict[str, str] = {}
-        """A description of the work in progress, by worker group."""
         # A run that has ended since it was loaded must count as a change.
         has_live_run = any(known.is_live for known in overview.runs)
         self._versions = (
@@ -72,13 +61,63 @@ class Session(BaseApp):
         """The project's root."""
         return self.overview.project.folder
 
-    @abstractmethod
-    def redraw(self) -> None:
-        """Update the visible screen."""
+    def enter(self) -> BaseScreen:
+        """Return the screen to display, and bring it up to date in the background."""
+        if not self._screens:
+            self.app.run_worker(self._watch_files, name="watch")
+            self.app.set_interval(_AGE_REFRESH_S, self.redraw)
+        self.app.call_after_refresh(self.app.run_worker, partial(self.reload, force=False))
+        return self._current_screen()
 
-    @abstractmethod
-    def action_go(self, name: str) -> None:
-        """Open a tab."""
+    async def _watch_files(self) -> None:
+        while True:
+            await asyncio.sleep(_WATCH_S)
+            if self.app.at_home:
+                await self.reload(force=False)
+                if self._current_screen() not in self.app.screen_stack:  # a dialog was open
+                    self.redraw()
+                self.app.collect_garbage()
+
+    def _current_screen(self) -> BaseScreen:
+        name = self._tab
+        if name == "targets" and self.overview.problems:
+            name = "broken"
+        elif name == "targets" and not self.overview.exists:
+            name = "welcome"
+        if name not in self._screens:
+            self._screens[name] = self._screen_types[name]()
+            self.app.install_screen(self._screens[name], f"home.{name}")  # pyright: ignore  # untyped
+        return self._screens[name]
+
+    def redraw(self) -> None:
+        """Update the visible screen, or replace it if the tab or the project's state changed."""
+        app = self.app
+        if not app.at_home or not app.is_running or not app.screen_stack:
+            return
+        if isinstance(app.screen, BaseScreen) and app.screen is not self._current_screen():
+            app.switch_screen(self._current_screen())  # pyright: ignore  # untyped in Textual
+            return
+        for screen in app.screen_stack:
+            if isinstance(screen, BaseScreen):
+                screen.show()
+
+    def go(self, tab: str, row: str = "") -> None:
+        """Open a tab, and select the row with the given ID."""
+        self._tab = tab
+        self.choices.cursors[tab] = row
+        self.redraw()
+
+    def back(self) -> None:
+        """Stop background work, return to the targets, or clear the filter and then the marks."""
+        if self.jobs.activities:
+            self.jobs.stop(*self.jobs.activities)
+        elif self._tab != "targets":
+            self._tab = "targets"
+        elif self.choices.query:
+            self.choices.query = ""
+        else:
+            self.choices.marked.clear()
+        self.redraw()
 
     def listed_targets(self) -> list[TargetStatus]:
         """Return the targets that pass the filter, in display order."""
@@ -130,79 +169,9 @@ class Session(BaseApp):
 
         if variables and self._validated != (self._versions[0], variables):
             self._validated = self._versions[0], variables
-            self.run_worker(update, group="validation", exclusive=True)
+            self.app.run_worker(update, group="validation", exclusive=True)
 
     async def edit(self, file: str | Path, line: int = 0) -> None:
         """Open a file in the operator's editor, then reload the project."""
-        open_editor(self, TaskSource(key="", file=str(file), line=line))
+        open_editor(self.app, TaskSource(key="", file=str(file), line=line))
         await self.reload()
-
-    def open_run(self, folder: Path, *console_args: str) -> None:
-        """Leave the home screen for a run."""
-        self.next_run = [str(folder), *console_args]
-        self.exit(0)
-
-    def start_activity(self, group: str, text: str, work: Callable[[], Awaitable[None]]) -> None:
-        """Run ``work`` in the background and show ``text``. A group runs one job at a time."""
-
-        async def run() -> None:
-            try:
-                await work()
-            finally:
-                self.activities.pop(group, None)
-                self.redraw()
-
-        if group not in self.activities:
-            self.activities[group] = text
-            self.redraw()
-            self.run_worker(run, group=group)
-
-    def start_run(self, argv: list[str]) -> None:
-        """Start an engine and open its run, or show why it did not start."""
-
-        async def start() -> None:
-            result = await self._run_child(with_run_id(argv))
-            if isinstance(result, Path):
-                self.open_run(result, *(["--review"] if "--review" in argv else []))
-            else:
-                self.show_failure("The run did not start", result)
-
-        self.start_activity("run", "starting the run", start)
-
-    async def run_command(self, argv: list[str]) -> ChildExit:
-        """Run a command that starts no run, and return its exit code and output."""
-        result = await self._run_child(argv)
-        assert not isinstance(result, Path)
-        return result
-
-    def show_failure(self, title: str, failure: ChildExit) -> None:
-        """Show a failed command's output, unless the operator cancelled it."""
-        if failure.code != EXIT_CANCELLED:
-            output = failure.output.strip() or f"the command exited with status {failure.code}"
-            lines: list[Parts] = [[(plain_output(line), "")] for line in output.splitlines()]
-            self.push_screen(TextDialog(title, lines))
-
-    async def _run_child(self, argv: list[str]) -> Path | ChildExit:
-        """Run a command, answering its prompts in the console. Cancelling interrupts it."""
-        try:
-            child = Child(argv, str(self.executable_folder))
-        except (OSError, ValueError) as exc:
-            return ChildExit(2, f"cannot start the command: {exc}")
-        try:
-            while question := await asyncio.to_thread(child.next_question):
-                child.answer(await self._ask_secret(question))
-        except asyncio.CancelledError:
-            child.interrupt()
-            raise
-        finally:
-            result = await asyncio.to_thread(child.result)
-        if not isinstance(result, Path) and result.code:
-            self.answers.clear()  # one of them may have been mistyped
-        return result
-
-    async def _ask_secret(self, question: str) -> str | None:
-        if question not in self.answers:
-            label = abbreviate([plain(question).rstrip(": ")], self.size.width - 20)[0]
-            if answer := await self.push_screen_wait(Prompt(label, "esc cancels", password=True)):
-                self.answers[question] = answer
-        return self.answers.get(question)

@@ -69,7 +69,7 @@ class TargetsScreen(HomeScreen):
 
     def _fit_columns(self) -> None:
         """Share the width among the name, groups and system, favouring the name."""
-        targets, width = self.home.overview.targets, self.home.size.width
+        targets, width = self.home.overview.targets, self.home.app.size.width
         if self._layout_key == (width, targets):
             return
         self._layout_key = width, targets
@@ -116,7 +116,7 @@ class TargetsScreen(HomeScreen):
         if (status := self._listed.get(self.selected)) is not None:
             variables = explain(layers_of(self.home.overview.project, status.host))
             lines = fleet.detail_lines(status, variables, self.home.now())
-            self.home.push_screen(TextDialog(_title(status), lines, indent=11))
+            self.home.app.push_screen(TextDialog(_title(status), lines, indent=11))
 
     def action_filter_targets(self) -> None:
         """Prompt for a filter and apply it while the operator types."""
@@ -125,7 +125,9 @@ class TargetsScreen(HomeScreen):
             self.home.choices.query = (text or "").strip()
             self.show()
 
-        self.home.push_screen(Prompt("filter", _FILTER_HINT, self.home.choices.query, apply), apply)
+        self.home.app.push_screen(
+            Prompt("filter", _FILTER_HINT, self.home.choices.query, apply), apply
+        )
 
     def action_mark(self) -> None:
         """Mark or unmark the selected target."""
@@ -154,14 +156,14 @@ class TargetsScreen(HomeScreen):
         home, names = self.home, self.home.chosen_names()
 
         async def contact() -> None:
-            result = await home.run_command(["facts", *home.target_args(names)])
+            result = await home.jobs.run_command(["facts", *home.target_args(names)])
             if result.code > 1:  # 1 means that a target is down, which its row shows
-                home.show_failure("The targets were not contacted", result)
+                home.jobs.show_failure("The targets were not contacted", result)
             await home.reload(force=False)
 
         if names:
             text = f"contacting {pluralize(len(names), 'target')}"
-            home.start_activity("contact", text, contact)
+            home.jobs.start("contact", text, contact)
 
     def action_screens(self) -> None:
         """Open the thumbnail wall for the chosen targets."""
@@ -172,12 +174,12 @@ class TargetsScreen(HomeScreen):
         from preflight_tui.console.home.wall import WallScreen  # slow import
 
         async def capture(names: Sequence[str]) -> None:
-            result = await home.run_command(["screenshot", *home.target_args(names)])
+            result = await home.jobs.run_command(["screenshot", *home.target_args(names)])
             if result.code not in (0, 1):  # the wall shows the failures of single targets
-                home.show_failure("The screens were not captured", result)
+                home.jobs.show_failure("The screens were not captured", result)
 
         if chosen := home.chosen_names():
-            home.push_screen(WallScreen(home.folder, chosen, capture))
+            home.app.push_screen(WallScreen(home.folder, chosen, capture))
 
     def action_wake(self) -> None:
         """Ask, then send Wake-on-LAN to the chosen targets."""
@@ -187,16 +189,16 @@ class TargetsScreen(HomeScreen):
         subject = plain(names[0]) if len(names) == 1 else pluralize(len(names), "target")
 
         async def wake() -> None:
-            result = await home.run_command(["wake", *home.target_args(names)])
+            result = await home.jobs.run_command(["wake", *home.target_args(names)])
             if result.code:
-                home.show_failure("Some wake packets could not be sent", result)
+                home.jobs.show_failure("Some wake packets could not be sent", result)
             else:
                 hint = f"{self.key('home.refresh')} checks which targets are up"
-                home.notify(f"Wake-on-LAN sent; {hint}.")
+                home.app.notify(f"Wake-on-LAN sent; {hint}.")
 
         lines: list[Parts] = [[(f"Switch on {subject}?", "bold")]]
-        answer = Answer("y", "Wake", lambda: home.start_activity("wake", f"waking {subject}", wake))
-        ChoiceDialog("Wake-on-LAN", lines, answer).open(home)
+        answer = Answer("y", "Wake", lambda: home.jobs.start("wake", f"waking {subject}", wake))
+        ChoiceDialog("Wake-on-LAN", lines, answer).open(home.app)
 
 
 def _title(status: TargetStatus) -> str:

@@ -18,7 +18,6 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import Container, Grid
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widget import Widget
 from textual.widgets import Static
 
@@ -26,8 +25,9 @@ from preflight.engine.screenshots.gallery import Gallery, Screenshot
 from preflight.errors import ConfigError, PreflightError
 from preflight.system.terminal import flush_input
 from preflight_tui.console.interface import Console, console
-from preflight_tui.console.keys.table import bindings
-from preflight_tui.console.panes.bars import Bar, key_parts
+from preflight_tui.console.keys.table import Key, bindings, by_id, hints
+from preflight_tui.console.panes.bars import Bar, KeyBar
+from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views.clock import parse_timestamp
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain
@@ -42,7 +42,7 @@ _POLL_S = 1.0
 _LATE_REPLY_S = 0.5
 
 
-class WallScreen(ModalScreen[None]):
+class WallScreen(Dialog[None]):
     """Shows the saved screenshots a page at a time, and captures new ones on request."""
 
     BINDINGS: ClassVar[list[BindingType]] = bindings("wall")
@@ -78,11 +78,14 @@ class WallScreen(ModalScreen[None]):
         """Create the grid and its bars."""
         yield Bar(id="title")
         yield Grid()
-        yield Bar(2, id="keys")
+        yield Bar(id="summary")
+        yield KeyBar()
+
+    def hints(self) -> list[Key]:
+        return [*hints(["wall"]), by_id("help")]
 
     async def on_resize(self) -> None:
         """Fit the page to the terminal. This also draws the first page."""
-        self.set_class(console(self).options.ascii, "-ascii")
         await self._show()
 
     async def action_left(self) -> None:
@@ -202,9 +205,9 @@ class WallScreen(ModalScreen[None]):
         self.query_one("#title", Bar).show(0, title)
         target = self._targets[self._cursor]
         summary = self._shots[target].summary if target in self._shots else "not captured"
-        keys = self.query_one("#keys", Bar)
-        keys.show(0, [(f" {plain(target)} ", "bold"), (plain(summary), "")])
-        keys.show(1, key_parts(["wall"], self.size.width, console(self).key_overrides))
+        line: Parts = [(f" {plain(target)} ", "bold"), (plain(summary), "")]
+        self.query_one("#summary", Bar).show(0, line)
+        self.query_one(KeyBar).show_keys(self.hints())
 
 
 def _local_time(shot: Screenshot) -> str:

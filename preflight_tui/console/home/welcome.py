@@ -49,19 +49,19 @@ class WelcomeScreen(HomeScreen):
 
     def action_demo(self) -> None:
         """Run the demo."""
-        self.home.start_run(["demo"])
+        self.home.app.start_run(["demo"])
 
     def action_init(self) -> None:
         """Create a project in the working directory and open it."""
         home = self.home
 
         async def create() -> None:
-            result = await home.run_command(["init"])
+            result = await home.jobs.run_command(["init"])
             if result.code:
-                home.show_failure("The project was not created", result)
+                home.jobs.show_failure("The project was not created", result)
                 return
             await home.reload()
             key = self.key("home.playbooks")
-            home.notify(f"Project created. Press {key} to try its playbook.")
+            home.app.notify(f"Project created. Press {key} to try its playbook.")
 
-        home.start_activity("init", "creating the project", create)
+        home.jobs.start("init", "creating the project", create)

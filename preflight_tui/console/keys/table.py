@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from textual.binding import Binding, BindingType
+from textual.dom import DOMNode
 from textual.keys import format_key
 
 
@@ -39,7 +40,7 @@ TABLE: tuple[Key, ...] = (
         "review.apply", "enter", "apply", "apply the selected changes (asks)", "review", "apply", 0
     ),
     Key("nav.open", "enter", "open", "open, or go to the next pane", "matrix list", "open", 2),
-    Key("nav.back", "escape", "home", "back; never quits", "away home", "back", 1),
+    Key("nav.back", "escape", "back", "back; never quits", "away home", "back", 1),
     Key("nav.next", "tab", "focus_next", "next pane", "app home", "pane", 6),
     Key("nav.previous", "shift+tab", "focus_previous", "previous pane", "app home"),
     Key("find.open", "slash", "find", "find in the output", "output", "find", 3),
@@ -138,14 +139,14 @@ TABLE: tuple[Key, ...] = (
     Key("ui.mouse", "M", "mouse", "toggle the mouse (off: the terminal selects text)", "app home"),
     Key("screen.run", "1", "go('run')", "run overview", "app"),
     Key("screen.output", "2", "go('output')", "task output", "app"),
-    Key("screen.plugins", "3", "go('plugins')", "plugin list", "app", "screens", 2),
+    Key("screen.plugins", "3", "go('plugins')", "plugin list", "app"),
     Key("screen.capabilities", "4", "go('capabilities')", "plugin capabilities", "app"),
     Key("screen.wire", "5", "go('wire')", "plugin protocol frames", "app"),
     Key("screen.summary", "6", "go('summary')", "run summary", "app"),
     Key("screen.review", "7", "go('review')", "review the changes", "checked", "review", 1),
     Key("screen.stream", "8", "go('stream')", "combined output of all targets", "app"),
     Key("screen.runs", "0", "go('runs')", "switch to another run", "app"),
-    Key("screen.home", "H", "home_screen", "home; the run continues", "from_home", "home", 0),
+    Key("screen.home", "H", "home_screen", "home; the run continues", "app"),
     Key("home.targets", "1", "go('targets')", "targets and their status", "home"),
     Key("home.playbooks", "2", "go('playbooks')", "playbooks", "home"),
     Key("home.plugins", "3", "go('plugins')", "plugins", "home"),
@@ -168,7 +169,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.init", "i", "init", "create a project", "welcome"),
     Key("review.tick", "space", "select", "select the change or target", "review", "select", 1),
     Key("review.all", "a", "select_all", "select all or none", "review", "all", 2),
-    Key("help", "question_mark,f1", "help", "key reference", "app home", "help", 1),
+    Key("help", "question_mark,f1", "help", "key reference", "app home dialog", "help", 1),
     Key(
         "app.quit",
         "q,ctrl+q",
@@ -241,16 +242,27 @@ _ONLY_IN = {
 
 _BAR_NAMES = {"enter": "⏎", "tab": "⇥", "space": "␣"}
 
-_CONDITIONS = frozenset({"output", "live", "over", "checked", "away", "from_home"})
+_CONDITIONS = frozenset({"output", "live", "over", "checked", "away"})
 
 
 def bindings(where: str) -> list[BindingType]:
     """Return the bindings of a context such as ``app``, ``matrix``, ``list`` or ``log``."""
     return [
-        Binding(key.keys, key.action, key.text, id=f"{where}.{key.id}", show=False)
+        Binding(key.keys, _action(key, where), key.text, id=f"{where}.{key.id}", show=False)
         for key in TABLE
         if where in bound(key)
     ]
+
+
+def _action(key: Key, where: str) -> str:
+    """Return a key's action. The application handles the keys that work on every screen of a run."""
+    is_global = where in ("app", "home", "dialog") and "app" in bound(key)
+    return f"app.{key.action}" if is_global else key.action
+
+
+def by_id(name: str) -> Key:
+    """Return the key with an action ID."""
+    return _BY_ID[name]
 
 
 def bound(key: Key) -> list[str]:
@@ -281,8 +293,6 @@ def bar_name(key: Key, overrides: Mapping[str, str]) -> str:
             key_name(name, overrides) if name in overrides else arrow
             for name, arrow in zip(ids, "↑↓←→", strict=True)
         )
-    if key.id == "screen.plugins":  # this entry represents all screen keys
-        return "0-8"
     name = key_name(key.id, overrides)
     return _BAR_NAMES.get(name, name)
 
@@ -317,6 +327,17 @@ def hints(contexts: Iterable[str]) -> list[Key]:
     active = [key for key in TABLE if key.hint and enabled & set(key.where.split())]
     first = {key.keys: key for key in reversed(active)}  # pane bindings shadow global ones
     return [key for key in active if first[key.keys] is key]
+
+
+def bound_actions(focused: DOMNode) -> dict[str, tuple[str, DOMNode]]:
+    """Return the actions that a widget and its screen bind, with their nodes, by action ID."""
+    return {
+        binding.id.partition(".")[2]: (binding.action, node)
+        for node in reversed(focused.ancestors_with_self)
+        for base in reversed(type(node).__mro__)
+        for binding in vars(base).get("BINDINGS", ())
+        if isinstance(binding, Binding) and binding.id and binding.id.partition(".")[2] in _BY_ID
+    }
 
 
 def keymap(overrides: Mapping[str, str]) -> dict[str, str]:

@@ -103,7 +103,7 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
     A pane's key shadows a global one only in that pane, but a global key must work in every pane.
     """
     contexts = {key.id: set(bound(key)) for key in TABLE}
-    in_run = {context for key in TABLE for context in bound(key)} - set(HOME_CONTEXTS)
+    in_run = {context for key in TABLE for context in bound(key)} - {*HOME_CONTEXTS, "dialog"}
     for name, keys in overrides.items():
         for key, other in product(keys.split(","), TABLE):
             if other.id in overrides or key not in other.keys.split(","):

@@ -2,22 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Sequence
 from typing import NamedTuple
 
+from rich.cells import cell_len
+from textual import events
 from textual.strip import Strip
 
-from preflight_tui.console.keys.table import bar_name, hints
+from preflight_tui.console.interface import console
+from preflight_tui.console.keys.table import Key, bar_name, bound_actions
 from preflight_tui.console.panes.base import Pane, fit
-from preflight_tui.views.parts import Item, Parts
+from preflight_tui.views.parts import Item, Part, Parts, text_of
 
 
 class Tab(NamedTuple):
-    """A tab bar entry: its key, screen name and title."""
+    """A tab bar entry: its screen's name, the ID of its key, and titles for more and less room."""
 
-    key: str
     name: str
+    key_id: str
     title: str
+    short_title: str = ""
 
 
 class Bar(Pane):
@@ -44,6 +48,73 @@ class Bar(Pane):
         return self.strip(self._lines[y] if y < len(self._lines) else [], self.size.width)
 
 
+class _ClickableBar(Bar):
+    """A line whose entries act like the keys that they name."""
+
+    ALLOW_SELECT = False
+
+    def __init__(self, *, id: str | None = None) -> None:
+        super().__init__(id=id)
+        self._key_ids: dict[Part, str] = {}
+
+    async def on_click(self, event: events.Click) -> None:
+        """Run the action of the clicked entry."""
+        event.stop()
+        end, key_id = 0, ""
+        for part in self._lines[0]:
+            start, end = end, end + cell_len(self.displayable(part[0]))
+            key_id = self._key_ids.get(part, key_id if part[0].strip() else "")
+            if start <= event.x < end:
+                actions = bound_actions(self.screen.focused or self.screen)
+                if key_id in actions and self.screen.is_active:
+                    action, node = actions[key_id]
+                    node.call_later(console(self).run_action, action, node)
+                return
+
+
+class KeyBar(_ClickableBar):
+    """The keys of the current screen."""
+
+    def show_keys(self, keys: Sequence[Key]) -> None:
+        """Show as many hints as fit."""
+        app = console(self)
+        items = [
+            Item([(bar_name(key, app.key_overrides), "key"), (f" {key.hint}", "muted")], key.rank)
+            for key in keys
+        ]
+        self._key_ids = {item.parts[0]: key.id for item, key in zip(items, keys, strict=True)}
+        self.show(0, [(" ", ""), *fit(items, [], app.size.width - 1, gap="  ")])
+
+
+class TabBar(_ClickableBar):
+    """The screens of the project or of a run."""
+
+    _shown_for: object = None
+
+    def show_tabs(self, tabs: Sequence[Tab], current: str) -> None:
+        """Show all tabs. With less room they lose their padding, then their titles."""
+        width = console(self).size.width
+        if self._shown_for == (tabs, current, width):
+            return
+        self._shown_for = tabs, current, width
+        full = [tab.title for tab in tabs]
+        short = [tab.short_title or tab.title for tab in tabs]
+        bare = [tab.title if tab.name == current else "" for tab in tabs]
+        layouts = (full, " ", " "), (full, " ", ""), (short, " ", ""), (short, "", " ")
+        for titles, padding, gap in (*layouts, (bare, " ", "")):
+            parts: Parts = []
+            self._key_ids = {}
+            for tab, title in zip(tabs, titles, strict=True):
+                is_current = tab.name == current
+                key = (padding + self.key(tab.key_id), "tab-now" if is_current else "key")
+                text = f" {title}".rstrip() + padding
+                parts += [(gap, ""), key, (text, "tab-now" if is_current else "tab")]
+                self._key_ids[key] = tab.key_id
+            if cell_len(text_of(parts)) <= width or titles is bare:
+                self.show(0, parts)
+                return
+
+
 def progress_parts(
     fraction: float, failed_fraction: float, numbers: Parts, counts: Parts, width: int
 ) -> Parts:
@@ -61,23 +132,3 @@ def progress_parts(
         (" ", ""),
     ]
     return fit([Item([*bar, *numbers])], [Item(counts)], width)
-
-
-def tab_parts(tabs: Iterable[Tab], current: str, width: int) -> Parts:
-    """Return the tab bar with the current screen highlighted."""
-    parts: Parts = [(" ", "")]
-    for key, name, title in tabs:
-        style = "tab-now" if name == current else "tab"
-        parts += [(f" {key} {title} ", style), (" ", "")]
-    if sum(len(text) for text, _ in parts) > width:  # the trailing space would not fit 100 columns
-        parts.pop()
-    return parts
-
-
-def key_parts(contexts: list[str], width: int, overrides: Mapping[str, str]) -> Parts:
-    """Return the key bar for the active contexts."""
-    items = [
-        Item([(bar_name(key, overrides), "key"), (f" {key.hint}", "muted")], key.rank)
-        for key in hints(contexts)
-    ]
-    return fit([Item([(" ", "")]), *items], [], width, gap="  ")

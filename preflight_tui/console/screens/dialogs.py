@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import ClassVar, NamedTuple
+from collections.abc import Callable
+from typing import ClassVar, NamedTuple, TypeVar
 
 from textual import events
 from textual.app import App, ComposeResult
@@ -13,20 +13,38 @@ from textual.screen import ModalScreen
 from textual.widgets import Input, Label
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import (
-    HOME_CONTEXTS,
-    SECTIONS,
-    TABLE,
-    bindings,
-    bound,
-    names,
-    section,
-)
+from preflight_tui.console.keys.table import Key, bindings, by_id, names
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.views import cancel_text
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.states import ascii_symbols, legend
+from preflight_tui.views.states import ascii_symbols
 from preflight_tui.views.store import Changes
+
+_Result = TypeVar("_Result")
+
+
+def dialog_key(keys: str, text: str) -> Key:
+    """Describe a dialog's fixed key, for the help."""
+    return Key("", keys, "", text, "dialog")
+
+
+class Dialog(ModalScreen[_Result]):
+    """The base of dialogs. The help key works in it, and a click beside it acts like Escape."""
+
+    BINDINGS: ClassVar[list[BindingType]] = bindings("dialog")
+
+    def hints(self) -> list[Key]:
+        """Return the keys that the help lists first."""
+        return [dialog_key("escape", "close")]
+
+    def on_mount(self) -> None:
+        """Use ASCII borders if the terminal needs them."""
+        self.set_class(console(self).options.ascii, "-ascii")
+
+    def on_click(self, event: events.Click) -> None:
+        """Close the dialog if the click was outside it."""
+        if event.widget is self and self.is_active:
+            console(self).simulate_key("escape")
 
 
 class Answer(NamedTuple):
@@ -38,11 +56,11 @@ class Answer(NamedTuple):
     on_interrupt: bool = False
 
 
-class ChoiceDialog(ModalScreen[Answer]):
+class ChoiceDialog(Dialog[Answer]):
     """A multiple-choice question. ``lines`` is its text, or a function that keeps it current.
 
     The first answer is ``decline``, which does nothing. Escape selects it, and so does the end of
-    the run if the dialog is ``live``.
+    the run if the dialog is ``live``. Besides its own key, ``y`` selects the next answer.
     """
 
     DEFAULT_CSS = """
@@ -68,6 +86,13 @@ class ChoiceDialog(ModalScreen[Answer]):
         self.live = live
         self._lines = lines
         self._answers = [Answer("escape", decline), *answers]
+        self._keys = [answer.key for answer in self._answers]
+        if answers and "y" not in self._keys:
+            self._keys[1] += ",y"
+
+    def hints(self) -> list[Key]:
+        pairs = zip(self._keys, self._answers, strict=True)
+        return [dialog_key(keys, answer.label) for keys, answer in pairs]
 
     def open(self, app: App[int]) -> None:
         """Show the dialog, and run the selected answer's action after it has closed."""
@@ -82,13 +107,12 @@ class ChoiceDialog(ModalScreen[Answer]):
 
     def on_mount(self) -> None:
         """Show the question and select the first answer."""
-        self.set_class(console(self).options.ascii, "-ascii")
         self.show(None)
         answers = self.query_one("#answers", ListPane)
         answers.show(
             [
-                [(f"{names(answer.key)[0]:<5}", "key"), (answer.label, "bold" if not at else "")]
-                for at, answer in enumerate(self._answers)
+                [(f"{' '.join(names(key.keys)):<5}", "key"), (key.text, "" if at else "bold")]
+                for at, key in enumerate(self.hints())
             ],
             0,
         )
@@ -104,8 +128,8 @@ class ChoiceDialog(ModalScreen[Answer]):
 
     def on_key(self, event: events.Key) -> None:
         """Dismiss the dialog if the key belongs to an answer."""
-        for answer in self._answers:
-            if event.key == answer.key or event.character == answer.key:
+        for keys, answer in zip(self._keys, self._answers, strict=True):
+            if {event.key, event.character} & set(keys.split(",")):
                 event.stop()
                 self.dismiss(answer)
                 return
@@ -123,11 +147,11 @@ class ChoiceDialog(ModalScreen[Answer]):
         return answer is not None
 
 
-class CancelProgress(ModalScreen[None]):
+class CancelProgress(Dialog[None]):
     """Shows the progress of each cancellation and offers to kill the remaining tasks."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,q", "dismiss", show=False),
+        Binding("escape,q,y", "dismiss", show=False),
         Binding("C", "app.cancel_run", id="app.run.cancel_all", show=False),  # the global binding
         *bindings("cancelling"),
     ]
@@ -149,9 +173,11 @@ class CancelProgress(ModalScreen[None]):
             yield ListPane(id="head", focusable=False)
             yield ListPane(wrap=False, id="rows")
 
+    def hints(self) -> list[Key]:
+        return [by_id("run.kill"), by_id("run.cancel_all"), *super().hints()]
+
     def on_mount(self) -> None:
         """Show the current progress."""
-        self.set_class(console(self).options.ascii, "-ascii")
         self.query_one("#rows", ListPane).focus()
         self.call_after_refresh(self.show, None)
 
@@ -178,7 +204,7 @@ class CancelProgress(ModalScreen[None]):
         rows.styles.height = max(3, min(len(rows.lines), available))
 
 
-class Prompt(ModalScreen[str]):
+class Prompt(Dialog[str]):
     """A one-line text prompt at the bottom of the screen. ``on_change`` receives each edit."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "leave", show=False)]
@@ -215,6 +241,9 @@ class Prompt(ModalScreen[str]):
             yield Label(f"{self._label}:", markup=False)
             yield field
 
+    def hints(self) -> list[Key]:
+        return [dialog_key("enter", "accept the text"), *super().hints()]
+
     def on_input_changed(self, message: Input.Changed) -> None:
         """Report the current text."""
         self._report_change(message.value)
@@ -228,12 +257,10 @@ class Prompt(ModalScreen[str]):
         self.dismiss(self._text)
 
 
-class TextDialog(ModalScreen[None]):
+class TextDialog(Dialog[None]):
     """A scrollable read-only dialog, such as the help or a diff."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,q,question_mark,f1,d", "dismiss", show=False)
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,d,y", "dismiss", show=False)]
 
     DEFAULT_CSS = """
     TextDialog { align: center middle; background: $background 50%; }
@@ -255,7 +282,6 @@ class TextDialog(ModalScreen[None]):
 
     def on_mount(self) -> None:
         """Show the lines."""
-        self.set_class(console(self).options.ascii, "-ascii")
         pane = self.query_one(ListPane)
         pane.frame(self._heading, f"{self._hint}esc close")
         pane.focus()
@@ -270,27 +296,5 @@ class ParamsDialog(TextDialog):
         *bindings("params"),
     ]
 
-
-def help_lines(overrides: Mapping[str, str]) -> list[Parts]:
-    """Return the help text: the keys by section, then the state symbols."""
-    lines: list[Parts] = []
-    for title, _ in SECTIONS:
-        lines += [[], [(title, "title")]] if lines else [[(title, "title")]]
-        for keys, text, name in section(title):
-            shown = ", ".join(names(overrides.get(name, keys)))
-            lines.append([(f"{shown:<18}", "key"), (text, "")])
-    lines += [[], [("symbols", "title")]]
-    lines += [[(state.symbol, state.style), (" " * 17 + state.label, "")] for state in legend()]
-    return lines
-
-
-def home_help_lines(overrides: Mapping[str, str]) -> list[Parts]:
-    """Return the home screen's keys, grouped by where they work."""
-    lines: list[Parts] = []
-    for context, title in (*HOME_CONTEXTS.items(), ("list", "lists")):
-        lines += [[], [(title, "title")]]
-        for key in TABLE:
-            if context in bound(key):
-                shown = ", ".join(names(overrides.get(key.id, key.keys)))
-                lines.append([(f"{shown:<18}", "key"), (key.text, "")])
-    return lines[1:]
+    def hints(self) -> list[Key]:
+        return [by_id("task.edit_here"), *super().hints()]

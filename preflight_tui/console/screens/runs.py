@@ -79,7 +79,7 @@ class RunsScreen(ConsoleScreen):
 
     def on_list_pane_selected(self) -> None:
         """Update the key bar for the selected run."""
-        self._show_keys()
+        self.show_keys()
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Show the selected run."""

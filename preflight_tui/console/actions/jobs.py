@@ -1,0 +1,92 @@
+"""Run commands in child processes while the console stays open."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from pathlib import Path
+
+from preflight.errors import EXIT_CANCELLED, EXIT_USAGE
+from preflight.secrets.prompts import question_for
+from preflight_tui.console.engine_process import Child, ChildExit
+from preflight_tui.console.interface import Console
+from preflight_tui.console.screens.dialogs import Prompt, TextDialog
+from preflight_tui.views.cells import abbreviate
+from preflight_tui.views.parts import Parts
+from preflight_tui.views.sanitize import plain, plain_output
+
+
+class Jobs:
+    """The work in the background, and the secrets that were typed for it."""
+
+    def __init__(self, app: Console, answers: Mapping[str, str]) -> None:
+        self._app = app
+        self.answers = dict(answers)
+        """The answers to secret prompts, held in memory for a run's review and retries."""
+        self.activities: dict[str, str] = {}
+        """A description of the work in progress, by worker group."""
+
+    def start(self, group: str, text: str, work: Callable[[], Awaitable[None]]) -> None:
+        """Run ``work`` in the background and show ``text``. A group runs one job at a time."""
+
+        async def run() -> None:
+            try:
+                await work()
+            finally:
+                self.activities.pop(group, None)
+                self._app.redraw()
+
+        if group not in self.activities:
+            self.activities[group] = text
+            self._app.redraw()
+            self._app.run_worker(run, group=group)
+
+    def stop(self, *groups: str) -> None:
+        """Cancel the jobs of ``groups``."""
+        for group in groups:
+            self._app.workers.cancel_group(self._app, group)  # pyright: ignore[reportUnknownMemberType]
+
+    async def run_command(self, argv: list[str]) -> ChildExit:
+        """Run a command that starts no run, and return its exit code and output."""
+        result = await self.run_child(argv)
+        assert not isinstance(result, Path)
+        return result
+
+    def show_failure(self, title: str, failure: ChildExit) -> None:
+        """Show a failed command's output, unless the operator cancelled it."""
+        if failure.code != EXIT_CANCELLED:
+            output = failure.output.strip() or f"the command exited with status {failure.code}"
+            lines: list[Parts] = [[(plain_output(line), "")] for line in output.splitlines()]
+            self._app.push_screen(TextDialog(title, lines))
+
+    async def run_child(self, argv: list[str]) -> Path | ChildExit:
+        """Run a command until it starts a run or exits. Cancelling interrupts it."""
+        try:
+            child = Child(argv, str(self._app.options.executable_folder))
+        except (OSError, ValueError) as exc:
+            return ChildExit(EXIT_USAGE, f"cannot start the command: {exc}")
+        try:
+            while question := await asyncio.to_thread(child.next_question):
+                child.answer(await self._ask_secret(question))
+        except asyncio.CancelledError:
+            child.interrupt()
+            raise
+        finally:
+            result = await asyncio.to_thread(child.result)
+        if not isinstance(result, Path) and result.code:
+            self.answers.clear()  # one of them may have been mistyped
+        return result
+
+    def forget_secret_vars(self) -> None:
+        """Forget the secret variables, because one was rejected and may have been mistyped."""
+        prefix = question_for("\n").partition("\n")[0]
+        for question in [prompt for prompt in self.answers if prompt.startswith(prefix)]:
+            del self.answers[question]
+
+    async def _ask_secret(self, question: str) -> str | None:
+        if question not in self.answers:
+            label = abbreviate([plain(question).rstrip(": ")], self._app.size.width - 20)[0]
+            prompt = Prompt(label, "esc cancels", password=True)
+            if answer := await self._app.push_screen_wait(prompt):
+                self.answers[question] = answer
+        return self.answers.get(question)

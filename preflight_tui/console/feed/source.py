@@ -1,0 +1,54 @@
+"""Everything that the console needs to display one run."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+from preflight.errors import ConfigError
+from preflight.events.history import RECORD_NAME
+from preflight.modules import BUILTINS
+from preflight.request import load_request
+from preflight.system.clocks import monotonic_s
+from preflight_tui.console.feed.bridge import Bridge
+from preflight_tui.console.feed.feeds import FileFeed, FileRecord, LinkFeed, PacedFeed
+from preflight_tui.console.feed.history import partly_retried_run, typical_duration_s
+from preflight_tui.views.clock import EngineClock
+from preflight_tui.views.sanitize import plain
+from preflight_tui.views.store import Store
+
+
+class RunSource(NamedTuple):
+    """A run's events, and the questions that only its folder can answer."""
+
+    bridge: Bridge
+    retry_error: Callable[[], str] = lambda: ""
+    estimate_duration: Callable[[], float] = lambda: 0.0
+    partly_retried_run: Callable[[], str] = lambda: ""
+
+
+def open_folder(folder: Path, speed: float = 0.0) -> RunSource:
+    """Open a live run, or a past one, which a ``speed`` replays at that multiple of its pace."""
+    path = folder / RECORD_NAME
+    link = LinkFeed(folder)
+    past = PacedFeed(path, speed) if speed else FileFeed(path)
+    clock = EngineClock(monotonic_s, time.time()) if link.live else EngineClock()
+    store = Store(clock, builtins=frozenset(BUILTINS))
+    return RunSource(
+        Bridge(store, link if link.live else past, FileRecord(path)),
+        lambda: retry_error(folder),
+        lambda: typical_duration_s(folder) if link.live else 0.0,
+        cache(lambda: partly_retried_run(folder)),
+    )
+
+
+def retry_error(folder: Path) -> str:
+    """Return the reason why a run cannot be retried, or "" if it can."""
+    try:
+        load_request(folder)
+    except ConfigError as exc:
+        return plain(str(exc))
+    return ""

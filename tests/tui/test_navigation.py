@@ -1,0 +1,121 @@
+"""Moving between the project and its runs, and the habits that all screens share."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from preflight.secrets.prompts import question_for
+from preflight_tui.console import app as app_module
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.engine_process import ChildExit
+from preflight_tui.console.interface import Options
+from preflight_tui.console.screens.dialogs import ChoiceDialog
+from preflight_tui.demo.scene import Scene
+from screenshots.home_scenes import FixedHome
+from tests.tui.harness import open_app, scene_lines
+
+
+def write_run(name: str, scene: str) -> Path:
+    folder = Path.cwd() / ".preflight" / "runs" / name
+    folder.mkdir(parents=True)
+    (folder / "events.ndjson").write_bytes(b"\n".join(scene_lines(scene)) + b"\n")
+    return folder
+
+
+@pytest.fixture(autouse=True)
+def _in_tmp_path(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+async def test_place_filter_and_marks_survive_in_both_directions():
+    failed, green = write_run("failed", "failures"), write_run("green", "green")
+    async with open_app(FixedHome("museum", Options())) as ui:
+        await ui.press("F", *"gal", "enter", "down", "space")
+        before = ui.text
+        ui.app.show_run(failed)
+        await ui.sees("FINISHED WITH FAILURES")
+        await ui.press("space", "F", *"failed", "enter", "6", "H")
+        assert ui.text == before
+        ui.app.show_run(failed)
+        await ui.sees("Problems (4)")
+        assert (len(ui.app.marked), ui.app.selection.query) == (1, "failed")
+        ui.app.show_run(green)  # only to compare, so it does not give the exit code
+        await ui.until(lambda: ui.app.over)
+        assert (ui.app.marked, ui.app.selection.query) == (set(), "")
+        await ui.press("H", "q")
+    assert ui.app.return_value == 1
+
+
+async def test_live_runs_are_listed_on_exit(monkeypatch):
+    monkeypatch.setattr(app_module, "is_listening", lambda folder: folder.name == "long")
+    async with open_app(FixedHome("museum", Options())) as ui:
+        for name, scene in (("long", "running"), ("short", "green")):
+            ui.app.show_run(write_run(name, scene))
+            await ui.until(lambda: ui.app.over)
+        await ui.press("H", "q")
+    assert ui.app.closing_lines() == ["the run continues: preflight-tui attach long"]
+
+
+@pytest.mark.parametrize("reason", ["sudo-auth-failed", "module_error"])
+async def test_only_a_refused_password_is_asked_for_again(console, reason):
+    scene, known = Scene(), []
+    scene.start(["web"], [("install", "shell")])
+    scene.end("web", 0, "failed", reason=reason)
+    async with console(scene.lines, options=Options(record="run/events.ndjson")) as ui:
+        jobs = ui.app.jobs
+        jobs.answers = {question_for("pw"): "mistyped", "Passphrase: ": "right"}
+
+        async def run_child(_argv):
+            known.extend(jobs.answers.values())
+            return ChildExit(130, "")
+
+        jobs.run_child = run_child
+        ConsoleApp.start_run(ui.app, ["retry"])
+        await ui.until(lambda: known)
+        assert known == (["right"] if reason == "sudo-auth-failed" else ["mistyped", "right"])
+        await ui.press("H")
+        assert jobs.answers == {}
+
+
+async def test_all_tabs_fit_80_columns_and_tabs_and_keys_are_clickable(console):
+    async with console(scene_lines("review"), size=(80, 24), user_keys={"help": "f2"}) as ui:
+        await ui.sees("H Home 1 Run 2 Output", "7 Review 8 All 0 Runs")
+        await ui.click("Review")
+        await ui.sees("What would change")
+        await ui.click("Wire")
+        assert ui.app.screen.TAB == "wire"
+        await ui.click("help")
+        await ui.sees("Keys")
+        await ui.click_at(0, 0)
+        assert ui.app.screen.TAB == "wire"
+
+
+@pytest.mark.parametrize(("key", "cancelled"), [("c", "web-002/t05"), ("C", "")])
+async def test_y_confirms_the_narrowest_answer(console, key, cancelled):
+    async with console(scene_lines("running"), keys=(key,)) as ui:
+        await ui.sees(f"{key} y  Cancel")
+        await ui.press("y")
+        await ui.until(lambda: ui.feed.cancels)
+        assert ui.feed.cancels == [(cancelled, False)]
+
+
+async def test_help_begins_with_the_keys_of_the_screen_or_dialog(console):
+    async with console(scene_lines("running"), keys=("question_mark",)) as ui:
+        lines = ui.app.screen.query_one("#lines").lines
+        assert lines.index([]) == 11  # a heading and ten keys
+        assert lines[1][0][0].strip() == "c"
+        await ui.press("question_mark", "C", "question_mark")
+        await ui.sees("C, y              Cancel the whole run")
+        await ui.press("y")
+        assert isinstance(ui.app.screen, ChoiceDialog)
+        assert not ui.feed.cancels
+
+
+async def test_the_theme_is_saved_and_the_flag_overrides_it(console):
+    async with console(scene_lines("green"), keys=("colon", *"theme: preflight-light")) as ui:
+        await ui.press("enter")
+        await ui.until(lambda: ui.app.theme == "preflight-light")
+    assert ConsoleApp().theme == "preflight-light"
+    assert ConsoleApp(None, Options(theme="preflight-ansi")).theme == "preflight-ansi"
