@@ -157,10 +157,16 @@ class RunConsole(BaseApp, Console):
             if screen is not self.screen:  # Textual removes that one when it is replaced
                 screen.remove()
         self._run_screens.clear()
-        if isinstance(self.bridge.record, FileRecord):
-            self.bridge.record.close()
+        self._close_record()
         self.options = options
         self._load_run(source)
+
+    def on_unmount(self) -> None:
+        self._close_record()
+
+    def _close_record(self) -> None:
+        if isinstance(self.bridge.record, FileRecord):
+            self.bridge.record.close()
 
     async def _tick_loop(self) -> None:
         """Tick 20 times a second while busy, and otherwise only when something is due."""

@@ -255,7 +255,7 @@ def bindings(where: str) -> list[BindingType]:
 
 
 def _action(key: Key, where: str) -> str:
-    """Return a key's action. The application handles the keys that work on every screen of a run."""
+    """Return a key's action. The application handles those of every screen of a run."""
     is_global = where in ("app", "home", "dialog") and "app" in bound(key)
     return f"app.{key.action}" if is_global else key.action
 

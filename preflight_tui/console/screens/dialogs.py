@@ -43,7 +43,7 @@ class Dialog(ModalScreen[_Result]):
 
     def on_click(self, event: events.Click) -> None:
         """Close the dialog if the click was outside it."""
-        if event.widget is self and self.is_active:
+        if self.is_active and self.get_widget_at(*event.screen_offset)[0] is self:
             console(self).simulate_key("escape")
 
 
