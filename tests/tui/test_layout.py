@@ -85,7 +85,7 @@ async def test_output_gets_the_unused_height(console: Opener) -> None:
     async with console(scene_lines("no-plugins"), size=(80, 24)) as ui:
         above = panes(ui.app)
         assert above["left"].height == 4 + 3  # with their frames: a heading, a target; a task
-        assert above["output"].height == 24 - 3 - above["left"].height
+        assert above["output"].height == 24 - 4 - above["left"].height
 
 
 async def test_toast_replaces_the_previous_one_but_not_a_warning(

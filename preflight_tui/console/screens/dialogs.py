@@ -44,7 +44,8 @@ class Dialog(ModalScreen[_Result]):
     def on_click(self, event: events.Click) -> None:
         """Close the dialog if the click was outside it."""
         if self.is_active and self.get_widget_at(*event.screen_offset)[0] is self:
-            console(self).simulate_key("escape")
+            app = console(self)
+            app.post_message(events.Key("escape", None).set_sender(app))  # so that it bubbles up
 
 
 class Answer(NamedTuple):
