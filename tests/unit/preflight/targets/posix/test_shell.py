@@ -53,7 +53,7 @@ def run(
         stderr, _, err = err.partition(mark + b"\n")
         body, count = re.subn(mark + rb" P [0-9]+\n", b"", body)
         assert count == 1
-        results.append((int(code), body, stderr))
+        results.append((int(code.removesuffix(b" K")), body, stderr))
     assert (out, err) == (b"", b"")
     return results
 
