@@ -207,9 +207,14 @@ def _explain(
     path = tuple(error.absolute_path)
     schema = cast("dict[str, object]", error.schema)
     instance = cast("object", error.instance)
+    takes_text = error.validator != "type" or error.validator_value not in (
+        "array",
+        "object",
+        "null",
+    )
     if templates and (
         is_lone_template(instance)
-        or (isinstance(instance, str) and error.validator != "type" and has_template(instance))
+        or (isinstance(instance, str) and takes_text and has_template(instance))
     ):
         return  # only the rendered value can be checked
     if error.validator in ("type", "anyOf") and isinstance(instance, str):
