@@ -5,9 +5,12 @@ import hashlib
 import json
 import os
 import pwd
+from shlex import quote
 
 import pytest
 
+from preflight.errors import ModuleError
+from tests.support.modules import workbench
 from tests.support.site import Site, sh
 
 WRITE = {"name": "Write", "file": {"dest": "new", "content": "1"}}
@@ -135,3 +138,23 @@ def test_stat_agrees_with_the_system(site, tmp_path):
             expected |= {"size": 3, "checksum": hashlib.sha256(b"abc").hexdigest()}
         assert result["stat"] == expected, name
         assert result["exists"] == path.exists()
+
+
+def test_they_work_in_a_bundle(site):
+    that = ["not new.exists", "size > 1"]
+    site.playbook(LOOK, {"assert": {"that": that}}, {"debug": {"var": "size"}}, vars={"size": 2})
+    site.run("stage", "site.yml")
+    (bundle,) = site.folder.glob("dist/bundles/*.zip")
+    assert "size: 2" in site.run("apply", "--bundle", str(bundle))
+
+
+async def test_stat_fails_if_it_cannot_tell(tmp_path, monkeypatch):
+    (tmp_path / "closed").mkdir(0)
+    async with workbench(tmp_path) as bench:
+        if os.getuid() == 0:
+            execute, drop = bench.target.exec, "setpriv --bounding-set=-all --inh-caps=-all sh -c "
+            monkeypatch.setattr(
+                bench.target, "exec", lambda text, **more: execute(drop + quote(text), **more)
+            )
+        with pytest.raises(ModuleError, match="closed: Permission denied"):
+            await bench.check("stat", path=str(tmp_path / "closed/below/film"))
