@@ -19,7 +19,7 @@ removes keys with such options.
 
 An expired key, a DSA key and a home folder that others may write to get a warning. `exclusive` is
 refused if only such keys would remain. The task does not read the server's configuration, and
-cannot tell whether `from` includes your address.
+cannot tell whether `from` includes your address, but warns about a space in it.
 
 ## On POSIX
 
@@ -195,6 +195,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
             for key in _desired_keys(params):
                 if obstacle := key.obstacle():
                     ctx.warn(f"{key.fingerprint} {obstacle}")
+                for host in key.ignored_hosts():
+                    ctx.warn(f"{key.fingerprint}: sshd ignores {host!r} in from: remove the space")
         if state.is_home_shared:
             hint = "correct its owner and mode with the 'directory' module"
             ctx.warn(f"sshd ignores the keys while others may write to {state.home}: {hint}")

@@ -45,7 +45,8 @@ is refused there.
 ## Files
 
 The file keeps its line endings and its encoding: UTF-8, or UTF-16 with a BOM. Other bytes are left
-as they are. Above 64 KiB, the diff shows only the part that changes.
+as they are. Above 64 KiB, the diff shows only the part that changes. If its lines end with CR
+alone, only `replace` can edit it.
 
 ## On Windows
 
@@ -126,8 +127,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
-    """A pattern in which `*` matches any text. A matching line is replaced, or else one that is
-    commented out with `#` or `;`."""
+    """A pattern in which `*` matches any text, and a space any run of spaces and tabs. A matching
+    line is replaced, or else one that is commented out with `#` or `;`."""
     after: _Pattern | None = None
     """A new line is inserted after the last one like this, instead of at the end. A section heading
     such as `[all]` limits the edit to that section; in the file, a comment may follow it."""

@@ -86,6 +86,11 @@ class KeyLine(NamedTuple):
                 return f"has expired ({value}): remove it, or change expiry-time"
         return ""
 
+    def ignored_hosts(self) -> list[str]:
+        """Return the patterns of ``from`` that match nothing, because they contain a space."""
+        hosts = (dict(self._options()).get("from") or "").split(",")
+        return [host for host in hosts if re.search(r"\s", host)]
+
     def _options(self) -> Iterator[tuple[str, str | None]]:
         position = 0
         while position < len(self.options):

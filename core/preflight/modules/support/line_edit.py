@@ -36,6 +36,7 @@ _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the ot
 _SSHD_MATCH = re.compile(r"\s*Match\s+(all|User|Group|Host|Address|LocalAddress|LocalPort)\b")
 _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
+_BLANKS = re.compile(r"[ \t]+")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
 _ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
 
@@ -85,6 +86,9 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError(f"regex is not a valid regular expression: {exc}") from exc
         if self.replace is not None:
             self._replacement()
+        elif self.regex.endswith("\n") and not pattern.flags & re.VERBOSE:
+            hint = "remove it; in YAML, write >- instead of >"
+            raise ValueError(f"regex ends with a line break, so it matches no line: {hint}")
         elif not self.absent:
             text = _WINDOWS_PATH.split(self.line)[0]
             for reference in re.finditer(r"\\([1-9])|\\g<(\w+)>", text):
@@ -102,6 +106,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError("is not a text file") from exc
         if text.count("\0") * 3 > len(text):
             raise ValueError("is not a text file: save it as UTF-8, or as UTF-16 with a BOM")
+        if "\r" in text.strip() and "\n" not in text and self.replace is None:
+            raise ValueError("has lines that end with CR alone: convert them to LF or CRLF")
         warnings = list(self._warnings(text))
         try:
             edit = self._edit_lines if self.replace is None else self._substitute
@@ -326,8 +332,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
 def matches(pattern: str, line: str) -> bool:
     """Return whether a line matches a pattern, in linear time. An empty one matches nothing."""
-    text = line.strip()
-    head, *middle = pattern.strip().split("*")
+    text = _BLANKS.sub(" ", line.strip())
+    head, *middle = _BLANKS.sub(" ", pattern.strip()).split("*")
     if not middle:
         return bool(head) and text == head
     tail = middle.pop()

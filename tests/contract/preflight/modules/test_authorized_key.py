@@ -129,3 +129,10 @@ async def test_warns_about_keys_that_will_not_work(bench, tmp_path, key_file):
     expired, shared = (text for _, text in bench.lines)
     assert "has expired" in expired
     assert f"others may write to {tmp_path}" in shared
+
+
+async def test_warns_about_a_host_that_a_space_disables(bench, tmp_path):
+    key = f'from="192.0.2.1, 192.0.2.2" {ANNA}'
+    await bench.check("authorized_key", user="kiosk", path=str(tmp_path / "keys"), key=key)
+    [(_, warning)] = bench.lines
+    assert "sshd ignores ' 192.0.2.2'" in warning

@@ -24,6 +24,9 @@ LIGHTDM = b"[LightDM]\n#greeter=x\n\n[Seat:*]\n#greeter=y\nautologin=bo\n[XDMCPS
         (b"x=1\ny\nx=2\ny\n", {"line": "x=3", "like": "x=*"}, b"x=1\ny\nx=3\ny\n"),
         (b"  x=1\r\n#x=2\n", {"line": "x=3", "like": "x=*"}, b"  x=3\r\n#x=2\n"),
         (b"# x is\n#x=1\ny\n", {"line": "x=3", "like": "x=*"}, b"# x is\nx=3\ny\n"),
+        (b"A\tyes\n", {"line": "A no", "like": "A *"}, b"A no\n"),
+        (b"#A  b\t1\nc\n", {"line": "A b 2", "like": "A b *"}, b"A b 2\nc\n"),
+        (b"a=1\rb=1\r", {"regex": "a=1", "replace": "a=2"}, b"a=2\rb=1\r"),
         (b";x=1", {"line": "x=3", "like": "x=*"}, b"x=3"),
         (b"a\nb\nc\n", {"line": "x", "after": "b"}, b"a\nb\nx\nc\n"),
         (b"x\nb\nc\n", {"line": "x", "after": "b"}, b"x\nb\nc\n"),
@@ -79,6 +82,19 @@ def test_impossible_edit_raises() -> None:
         LineEdit(line="x").apply("a=1\n".encode("utf-16-le"))
     with pytest.raises(ValueError, match="has no line matching"):
         LineEdit(line="x", after="[Seat:*]").apply(b"[Seat:seat1]\n")
+
+
+@pytest.mark.parametrize("edit", [{"line": "a=2"}, {"absent": True}])
+def test_lines_that_end_with_cr_are_not_taken_for_one(edit: dict[str, str]) -> None:
+    with pytest.raises(ValueError, match="CR alone"):
+        LineEdit(like="a=*", **edit).apply(b"a=1\rb=1\r")
+
+
+def test_regex_from_a_folded_scalar_is_refused_unless_it_can_match() -> None:
+    with pytest.raises(ValueError, match="ends with a line break"):
+        LineEdit(line="a=2", regex="^a=1$\n").check()
+    LineEdit(line="a=2", regex="(?x) ^a=1$\n").check()
+    LineEdit(replace="", regex="^a=1$\n").check()
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
