@@ -145,7 +145,7 @@ def test_they_work_in_a_bundle(site):
     site.playbook(LOOK, {"assert": {"that": that}}, {"debug": {"var": "size"}}, vars={"size": 2})
     site.run("stage", "site.yml")
     (bundle,) = site.folder.glob("dist/bundles/*.zip")
-    assert "size: 2" in site.run("apply", "--bundle", str(bundle))
+    assert "size: 2" in site.run("apply", "--bundle", str(bundle), "-t", "here")
 
 
 async def test_stat_fails_if_it_cannot_tell(tmp_path, monkeypatch):
