@@ -6,7 +6,9 @@ produces the full list when the data is invalid.
 
 from __future__ import annotations
 
+import json
 import re
+import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cache
@@ -27,6 +29,8 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _LONE_TEMPLATE = re.compile(r"\{\{(?:(?!\}\}).)*\}\}", re.DOTALL)
+_COMMAND_LINES = ("args", "unless", "validate")
+_PLAIN_ITEM = re.compile(r"-*[A-Za-z/][\w ./=-]*")
 _YAML_BOOLEANS = {"yes", "no", "on", "off", "y", "n", "true", "false"}
 # Without one of these params a task does more, or checks less. An empty variable must not do that.
 _SAFEGUARDS = frozenset(
@@ -248,7 +252,9 @@ def _explain(
             for entry in inner:
                 yield from _explain(entry, extra_keys, templates)
         case "type" | "anyOf":
-            yield Violation(path, _wrong_type(schema, instance, templates))
+            yield Violation(
+                path, _wrong_type(schema, instance, templates, path[-1] if path else "")
+            )
         case _:
             message = str(error.message)
             if description := schema.get("description"):
@@ -309,7 +315,7 @@ def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
     return matching[0] if len(matching) == 1 else []
 
 
-def _wrong_type(schema: dict[str, object], instance: object, templates: bool) -> str:
+def _wrong_type(schema: dict[str, object], instance: object, templates: bool, key: object) -> str:
     branches = cast("list[dict[str, object]]", schema.get("anyOf", [schema]))
     branches = [option for option in branches if option.get("type") != "null"] or branches
     kinds = [str(branch.get("type", "")) for branch in branches]
@@ -323,7 +329,9 @@ def _wrong_type(schema: dict[str, object], instance: object, templates: bool) ->
     if "number" in kinds and "integer" in kinds:
         descriptions.remove(_TYPES["integer"])  # "a number" covers it
     expected = str(description or " or ".join(option for option in descriptions if option))
-    hint = _type_hint(kinds, expected, instance, templates) or _typo_hint(instance, branches[0])
+    hint = _type_hint(kinds, expected, instance, templates, key) or _typo_hint(
+        instance, branches[0]
+    )
     return f"must be {expected}, got {_describe_value(instance)}{hint}"
 
 
@@ -344,7 +352,9 @@ def _example(schema: dict[str, object]) -> str:
     return "{" + ", ".join(f"{name}: …" for name in required) + "}" if required else ""
 
 
-def _type_hint(kinds: list[str], expected: str, instance: object, templates: bool) -> str:
+def _type_hint(
+    kinds: list[str], expected: str, instance: object, templates: bool, key: object
+) -> str:
     if not templates and is_lone_template(instance):
         return "; templates are not allowed here"
     if "boolean" in kinds and str(instance).lower() in _YAML_BOOLEANS:
@@ -352,8 +362,7 @@ def _type_hint(kinds: list[str], expected: str, instance: object, templates: boo
     if "array" in kinds and isinstance(instance, dict) and " such as " not in expected:
         return "; begin each entry with '- '"
     if "array" in kinds and isinstance(instance, str) and " such as " not in expected:
-        options = re.fullmatch(r"-\S+( -\S+)+", instance)
-        return f"; write [{instance.replace(' ', ', ') if options else instance}]"
+        return _list_hint(instance, is_command=key in _COMMAND_LINES)
     if ("integer" in kinds or "number" in kinds) and isinstance(instance, str):
         return _number_hint(instance)
     if instance is None:
@@ -363,6 +372,18 @@ def _type_hint(kinds: list[str], expected: str, instance: object, templates: boo
     if "object" in kinds and isinstance(instance, list):
         return "; write 'name:' instead of '- name'"
     return ""
+
+
+def _list_hint(text: str, *, is_command: bool) -> str:
+    """Show text as a YAML list: the words of a command line, or else what commas separate."""
+    try:
+        items = shlex.split(text) if is_command else re.split(r", *", text)
+    except ValueError:  # an unclosed quote
+        return ""
+    if is_command and (has_template(text) or re.search(r"[|&;<>\\]", text)):
+        return "; write each argument as an entry"
+    quoted = (item if _PLAIN_ITEM.fullmatch(item) else json.dumps(item) for item in items)
+    return f"; write [{', '.join(quoted)}]"
 
 
 def _number_hint(text: str) -> str:

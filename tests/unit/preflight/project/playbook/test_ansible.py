@@ -63,6 +63,9 @@ def test_hints_for_variables_have_values(tmp_path):
     ("task", "hint"),
     [
         ("system_package: {name: mpv}", "packages: [mpv"),
+        ("file: {dest: a, content: b, validate: visudo -cf %s}", 'write [visudo, -cf, "%s"]'),
+        ("shell: {cmd: a, unless: a | b}", "write each argument as an entry"),
+        ("user: {name: a, groups: 'video, Power Users'}", "write [video, Power Users]"),
         ("user: {name: a, group: b}", "the primary group cannot be set"),
         ("user: {name: a, password_lock: true}", 'password_hash: "!"'),
         ("directory: {name: /a}", "did you mean 'path'"),
