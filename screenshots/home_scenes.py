@@ -7,8 +7,9 @@ from pathlib import Path
 
 import msgspec
 
+from preflight.engine.findings import Assessment, Cause, Gap, PendingTask
 from preflight.engine.status import TargetStatus
-from preflight.engine.target_history import Drift, Result, TargetHistory
+from preflight.engine.target_history import Result, TargetHistory
 from preflight.errors import Problem
 from preflight.events import Counts, RunFinished, RunStarted, TargetCounts, TargetInfo
 from preflight.events.history import PastRun
@@ -55,21 +56,25 @@ def _target(group: str, number: int, address: str) -> TargetStatus:
         raw_facts=msgspec.Raw(msgspec.json.encode({"os": {"name": system, "version": version}})),
     )
     applied = Result(_ago(840), "5c1e", "apply", "site.yml", "ok", 2)
-    status, error, drift = "ok", "", Drift(_ago(35))
+    status, error, found = "ok", "", Assessment({"site.yml": _ago(35)})
     if name in ("lobby-03", "gallery-02", "gallery-05"):
-        drift.pending = {task: task for task in _TASKS[2 if group == "lobby" else 3 :]}
+        tasks = _TASKS[2 if group == "lobby" else 3 :]
+        found.pending.extend(PendingTask("site.yml", task, task, _ago(35)) for task in tasks)
     elif name == "shop-02":
-        status, error, drift.unknown = "failed", "Install the player: the disk is full", ["player"]
+        status, error = "failed", "Install the player: the disk is full"
+        found.gaps.append(Gap(Cause.FAILED, "site.yml", {"player": _TASKS[1]}, _ago(35)))
     elif name == "gallery-04":
-        status, error, drift.at = "unreachable", "no route to host", _ago(840)
+        status, error = "unreachable", "no route to host"
+        found.gaps.append(Gap(Cause.EDITED, "site.yml", {"content": _TASKS[3]}))
         sighting = msgspec.structs.replace(
             sighting, reachable=False, seen_at=_ago(840), error=error
         )
-    checked = Result(_ago(35), "7f3a", "check", "site.yml", status, len(drift.pending), error)
-    history = TargetHistory([checked, applied], {"site.yml": drift})
+    checked = Result(_ago(35), "7f3a", "check", "site.yml", status, len(found.pending), error)
+    history = TargetHistory([checked, applied])
     if name in ("lobby-03", "cinema-01"):
         history.restart_cause, history.restart_at = _TASKS[1], _ago(840)
-    return TargetStatus(host, sighting, history, "91bd" if name == "signage-04" else "")
+        found.gaps.append(Gap(Cause.RESTART, at=_ago(840), detail=_TASKS[1]))
+    return TargetStatus(host, sighting, history, "91bd" if name == "signage-04" else "", found)
 
 
 def _run(run_id: str, minutes: int, targets: int, ok: int | None) -> KnownRun:

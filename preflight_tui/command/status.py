@@ -8,52 +8,103 @@ from pathlib import Path
 
 from msgspec import structs
 
+from preflight.engine.findings import Assessment
 from preflight.engine.past_runs import project_runs
 from preflight.engine.status import TargetStatus, fleet_status
+from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING
+from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import find_project, select
-from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument
+from preflight_tui.command.shared.flags import (
+    add_output_flags,
+    add_plugin_flags,
+    add_targets_argument,
+)
 from preflight_tui.command.shared.printing import print_error, print_json, print_table
+from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import text_of
+from preflight_tui.views.sanitize import plain
+from preflight_tui.views.wording import pluralize
+
+_MAX_NAMES = 5
 
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_targets_argument(parser)
+    parser.add_argument(
+        "--exit-code",
+        action="store_true",
+        help="exit with 4 if changes are pending, and else with 1 if a target's state is unknown",
+    )
+    add_plugin_flags(parser)
     add_output_flags(parser)
 
 
 def run(args: Namespace) -> int:
     """Print one row or JSON object for each target."""
+    from preflight.engine.assessment import assess  # slow import
+
     project = find_project(Path.cwd())
     hosts = select(project, [*args.targets, *args.target])
     targets = fleet_status(project.folder, hosts, project_runs(project.folder))
+    plugins = PluginSearch(extra=args.plugin_dir, only_extra=args.plugin_dir_only)
+    assessments = run_until_signal(assess(project, targets, plugins))
+    targets = [structs.replace(item, assessment=assessments[item.host.name]) for item in targets]
     if args.output == "json":
         print_json([_fields(status) for status in targets])
-        return 0
-    now = time.time()
+    else:
+        _print_text(targets, time.time())
+    if not args.exit_code or all(status.pending == 0 for status in targets):
+        return EXIT_OK
+    return EXIT_PENDING if any(status.pending for status in targets) else EXIT_FAILED
+
+
+def _print_text(targets: list[TargetStatus], now: float) -> None:
+    """Print the table, then each reason once with the targets that share it."""
     print_table(fleet.COLUMNS, [[*map(text_of, fleet.cells(status, now))] for status in targets])
+    reasons: dict[str, list[str]] = {}
+    for status in targets:
+        for gap in status.assessment.gaps if status.assessment else ():
+            reason = ": ".join(filter(None, [plain(gap.playbook), fleet.describe_gap(gap, now)]))
+            reasons.setdefault(reason, []).append(plain(status.host.name))
+    for reason, names in reasons.items():
+        more = len(names) - _MAX_NAMES
+        others = f" and {pluralize(more, 'other')}" if more > 0 else ""
+        print_error(f"{', '.join(names[:_MAX_NAMES])}{others}: {reason}")
     print_error(", ".join(text_of(total.parts) for total in fleet.totals(targets)))
-    return 0
+
+
+def _playbooks(assessment: Assessment) -> dict[str, object]:
+    playbooks: dict[str, object] = {}
+    for path, at in assessment.playbooks.items():
+        pending = {task.key: task.name for task in assessment.pending if task.playbook == path}
+        doubted = {key for gap in assessment.gaps if gap.playbook == path for key in gap.tasks}
+        unknown = sorted(doubted - pending.keys())
+        playbooks[path] = {"at": at or None, "pending": pending, "unknown": unknown}
+    return playbooks
 
 
 def _fields(status: TargetStatus) -> dict[str, object]:
     sighting, history = status.sighting, status.history
+    assessment = status.assessment or Assessment()
     restart = {"task": history.restart_cause, "at": history.restart_at}
     return {
         "name": status.host.name,
         "groups": status.host.groups,
         "system": status.system or None,
         "reachable": status.reachable,
+        "contact": status.contact,
         "error": sighting.error or None,
         "contacted_at": sighting.checked_at or None,
         "seen_at": sighting.seen_at or None,
         "active_run": status.active_run or None,
         "last_result": structs.asdict(status.last_result) if status.last_result else None,
         "pending": status.pending,
-        "playbooks": {
-            path: {"at": drift.at, "pending": drift.pending, "unknown": drift.unknown}
-            for path, drift in history.drift.items()
-        },
+        "playbooks": _playbooks(assessment),
+        "reasons": [
+            {name: None if value == "" else value for name, value in structs.asdict(gap).items()}
+            for gap in assessment.gaps
+        ],
         "restart_due": restart if history.restart_cause else None,
     }

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
+from preflight.engine.findings import Cause, Gap
 from preflight.events import status_word, to_json
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
@@ -24,19 +26,45 @@ if TYPE_CHECKING:
 COLUMNS = ("target", "groups", "system", "seen", "result", "pending", "restart")
 
 _FAILURES = ("failed", "refused", "unfinished")
-_STATES = ("up", "down", "unseen", "drifted", "restart", "running")
+_STATES = ("up", "down", "nologin", "unseen", "drifted", "unknown", "restart", "running")
 _RESULT_STATES = ("failed", "changed", "unreachable", "cancelled")
+_BY_URGENCY = ("failed", "nologin", "down", "drifted", "unknown", "restart")
 # The state, label, style and drop priority of each total.
 _TOTALS = (
     ("up", "up", "ok", 2),
     ("down", "down", "unreachable", 0),
+    ("nologin", "no login", "error", 0),
     ("unseen", "not contacted", "muted", 4),
     ("running", "running", "applying", 1),
     ("failed", "failed", "error", 0),
     ("drifted", "drifted", "would", 0),
+    ("unknown", "unknown", "warning", 3),
     ("restart", "to restart", "accent", 3),
 )
 _NONE: Parts = [("-", "pending")]
+_CONTACTS: dict[str, Part] = {
+    "up": ("up", "ok"),
+    "down": ("down", "unreachable"),
+    "no_login": ("no login", "error"),
+}
+# The word for the table, and the explanation.
+_CAUSES = {
+    Cause.INVALID: ("invalid", "cannot be loaded: {detail}"),
+    Cause.DIED: ("died", "the run of {time} died"),
+    Cause.MISSED: ("missed", "missed the apply of {time}"),
+    Cause.REFUSED: ("refused", "the run of {time} found that it cannot run here"),
+    Cause.FAILED: ("failed", "failed or could not be checked in the run of {time}"),
+    Cause.CANCELLED: ("cancelled", "cancelled during the apply of {time}"),
+    Cause.RUNNING: ("running", "a run is in progress"),
+    Cause.EDITED: ("edited", "playbook edited since the last run"),
+    Cause.SOURCES: ("edited", "a source file or plugin has changed since the run of {time}"),
+    Cause.VARIABLES: ("variables", "the run of {time} had other variables or secrets"),
+    Cause.ADDRESS: ("address", "the run of {time} used another address or login"),
+    Cause.OVERWRITTEN: ("changed", "the apply of {time} set another value in {detail}"),
+    Cause.UNVERIFIED: ("unchecked", "needs a check after the run of {time}"),
+    Cause.UNCHECKED: ("unchecked", "never checked"),
+    Cause.RESTART: ("restart", "{detail} needs a restart"),
+}
 
 
 def format_age(timestamp: str, now: float) -> str:
@@ -67,17 +95,21 @@ def cells(status: TargetStatus, now: float) -> list[Parts]:
         return [(value[0].ljust(width), value[1]), (age, "muted")]
 
     seen = result = pending = restart = _NONE
-    if status.reachable is not None:
-        state = ("up", "ok") if status.reachable else ("down", "unreachable")
-        seen = with_age(state, status.sighting.seen_at)
+    if status.contact is not None:
+        seen = with_age(_CONTACTS[status.contact], status.sighting.seen_at)
     if status.active_run:
         result = [("running", "applying")]
     elif status.last_result is not None:
         result = with_age(_outcome(status.last_result), status.last_result.at, 7)
-    if status.history.drift:
-        labels = {None: ("?", "warning"), 0: ("none", "ok")}
-        count = labels.get(status.pending, (str(status.pending), "changed"))
-        pending = with_age(count, status.pending_at)
+    gaps = _gaps(status)
+    if status.assessment is None:
+        pending = [("…", "muted")]
+    elif status.pending:
+        pending = with_age((f"{status.pending}{'+' * bool(gaps)}", "changed"), status.pending_at)
+    elif status.assessment.is_in_order:
+        pending = with_age(("none", "ok"), status.pending_at)
+    elif status.assessment.gaps:
+        pending = [(f"? {_CAUSES[status.assessment.gaps[0].cause][0]}", "warning")]
     if status.history.restart_cause:
         restart = with_age(("due", "accent"), status.history.restart_at, 3)
     return [
@@ -86,6 +118,20 @@ def cells(status: TargetStatus, now: float) -> list[Parts]:
         [(plain(status.system.removeprefix("Microsoft ")), "")] if status.system else _NONE,
         *(seen, result, pending, restart),
     ]
+
+
+def _gaps(status: TargetStatus) -> list[Gap]:
+    """Return the gaps other than a due restart, which has its own column and line."""
+    gaps = status.assessment.gaps if status.assessment else []
+    return [gap for gap in gaps if gap.cause is not Cause.RESTART]
+
+
+def describe_gap(gap: Gap, now: float) -> str:
+    """Explain a gap, without its playbook and tasks. Times are local."""
+    moment = time.localtime(parse_timestamp(gap.at) if gap.at else now)
+    is_today = moment[:3] == time.localtime(now)[:3]
+    when = time.strftime("%H:%M" if is_today else "%Y-%m-%d %H:%M", moment)
+    return plain(_CAUSES[gap.cause][1].format(time=when, detail=gap.detail.partition("\n")[0]))
 
 
 def _outcome(result: Result) -> Part:
@@ -100,9 +146,11 @@ def states(status: TargetStatus) -> set[str]:
     outcome = result.status if result and not status.active_run else ""
     conditions = {
         "up": status.reachable,
-        "down": status.reachable is False,
+        "down": status.contact == "down",
+        "nologin": status.contact == "no_login",
         "unseen": status.reachable is None,
         "drifted": status.pending,
+        "unknown": _gaps(status),
         "restart": status.history.restart_cause,
         "running": status.active_run,
         "failed": outcome in _FAILURES,
@@ -116,7 +164,7 @@ def states(status: TargetStatus) -> set[str]:
 def urgency(status: TargetStatus) -> list[bool]:
     """Return a sort key that puts the targets needing attention first."""
     current = states(status)
-    return [name not in current for name in ("failed", "down", "drifted", "restart")]
+    return [name not in current for name in _BY_URGENCY]
 
 
 def totals(targets: Sequence[TargetStatus]) -> list[Item]:
@@ -167,14 +215,15 @@ def summary_lines(status: TargetStatus, now: float) -> list[Parts]:
     if history.restart_cause:
         cause = f"requested {_ago(history.restart_at, now)} by {plain(history.restart_cause)}"
         lines.append(label("restart", [(cause, "accent")]))
-    for playbook, drift in history.drift.items():
-        source = (f"  {plain(playbook)}, {_ago(drift.at, now)}", "muted")
-        lines += [
-            label("pending", [(plain(name), "would"), source]) for name in drift.pending.values()
-        ]
-        if drift.unknown:
-            text = f"{pluralize(len(drift.unknown), 'task')} failed or not checked"
-            lines.append(label("unknown", [(text, "warning"), source]))
+    for gap in _gaps(status):
+        tasks = [*gap.tasks.values()]
+        subjects = [gap.playbook, pluralize(len(tasks), "task") if tasks[1:] else "".join(tasks)]
+        source = (plain(f"  {', '.join(filter(None, subjects))}"), "muted")
+        lines.append(label("unknown", [(describe_gap(gap, now), "warning"), source]))
+    for task in status.assessment.pending if status.assessment else ():
+        age = f", {_ago(task.at, now)}" if task.at else ""
+        source = (f"  {plain(task.playbook)}{age}", "muted")
+        lines.append(label("pending", [(plain(task.name), "would"), source]))
     return lines
 
 

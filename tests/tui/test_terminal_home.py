@@ -67,7 +67,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         press("L", "length 9")
         press("C", "Cancel")
         press("C", "Cancelled", "CANCELLED")
-        press("Escape H 1", "Targets (1)", "cancelled", "1 task failed or not checked")
+        press("Escape H 1", "Targets (1)", "cancelled", "had other variables or secrets")
         press("q", "exit code 130")
         terminal.assert_restored()
     assert record(folder)[-1]["status"] == "cancelled"

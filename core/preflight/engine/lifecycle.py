@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from preflight import __version__
 from preflight.control import RunControl
 from preflight.engine.preparation import Prepared
-from preflight.engine.run_config import RunConfig
+from preflight.engine.run_config import RunConfig, basis_digests, plugin_digests
 from preflight.engine.target_history import summarize_runs
 from preflight.errors import ConfigError
 from preflight.events import debug_log
@@ -27,6 +27,7 @@ from preflight.events.history import (
     list_runs,
     new_run_id,
     prune,
+    record_order,
     runs_folder,
 )
 from preflight.events.last_seen import LastSeenRecorder
@@ -181,7 +182,7 @@ class Engine:
         return key, recorder
 
     def _run_config(self, state_key: bytes, recorder: StateRecorder) -> RunConfig:
-        prepared, request = self._prepared, self._request
+        prepared, request, digests = self._prepared, self._request, Digests(state_key)
         return RunConfig(
             run=RunData(
                 id=self.run_id,
@@ -199,12 +200,14 @@ class Engine:
             verify_folder=prepared.verify_folder,
             review=request.review,
             review_keys=_review_keys(prepared.vault.keys_text, state_key),
-            digests=None if request.dry_run else Digests(state_key),
+            digests=None if request.dry_run else digests,
+            bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
         )
 
     async def _open_record(self) -> None:
         """Start the run's record, and serve it to consoles."""
+        record_order(self.folder)
         history = History(self.folder)
         save_request(self._request, self.folder)
         self._stack.callback(history.close)
@@ -267,6 +270,7 @@ class Engine:
             warnings=self._warnings,
             started_by=_operator(),
             sources=task_sources(prepared.playbook),
+            plugin_digests={} if request.bundle else plugin_digests(prepared),
         )
 
     def _show_wire(self) -> None:

@@ -127,12 +127,16 @@ def prepare(request: Request, ask: Ask = no_prompt) -> Prepared:
 
 @pause_collector()
 def try_prepare(
-    request: Request, ask: Ask = no_prompt, remotes: Remotes = locate
+    request: Request,
+    ask: Ask = no_prompt,
+    remotes: Remotes = locate,
+    *,
+    project: Project | None = None,
 ) -> tuple[Prepared | None, list[Problem]]:
     """Like :func:`prepare`, but return the partial result together with the problems.
 
     ``remotes`` resolves actions from Git repositories, by default without fetching. The result is
-    ``None`` if the project or the playbook cannot be read.
+    ``None`` if the project or the playbook cannot be read. ``project`` saves loading it again.
     """
     if request.playbook.is_fifo() or request.playbook.is_char_device():
         message = "is not a regular file: save the playbook in its project, which has the inventory"
@@ -156,7 +160,7 @@ def try_prepare(
     if loaded is not None:
         _explain_shadowed_builtins(loaded[1], names)
         problems += [*loaded[1], *invalid_params(loaded[0], names)]
-    project = attempt(lambda: find_project(folder))
+    project = project or attempt(lambda: find_project(folder))
     if loaded is None:
         return None, problems
     playbook, base = loaded[0], project or Project(folder=project_folder(folder))

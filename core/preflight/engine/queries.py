@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 
-from preflight.errors import PreflightError, TargetUnreachable
+from preflight.errors import PreflightError, TargetOfflineError, TargetUnreachable
 from preflight.events.last_seen import LastSeenRecorder
 from preflight.events.masking import Secrets
 from preflight.interfaces.target import Target
@@ -82,7 +82,9 @@ async def connect(
         try:
             target = await stack.enter_async_context(make_target(host))
         except PreflightError as exc:
-            last_seen.record_failure(host.name, mask_credentials(exc.message, host))
+            error = mask_credentials(exc.message, host)
+            is_offline = isinstance(exc, TargetOfflineError)
+            last_seen.record_failure(host.name, error, login_failed=not is_offline)
             raise
         except asyncio.CancelledError:
             if limit.expired():

@@ -8,7 +8,7 @@ from contextlib import AbstractAsyncContextManager, nullcontext
 from functools import cache, partial
 from pathlib import Path
 from types import TracebackType
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -17,7 +17,7 @@ from preflight.control import RunControl
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
 from preflight.interfaces.module import Args, Module, Requirements
-from preflight.interfaces.sources import DIGESTS
+from preflight.interfaces.sources import DIGESTS, source_digest
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.by_runtime import EVERYWHERE
@@ -32,9 +32,13 @@ from preflight.project.settings import Settings
 from preflight.project.templating.template import Scope, render
 from preflight.run.context import RunContext, StateStore
 from preflight.run.state.digests import Digests
+from preflight.run.task_basis import BasisDigests
 from preflight.run.task_inputs import ModuleInputs, VerifyFolder
 from preflight.secrets.vault import Vault
 from preflight.targets import make_target
+
+if TYPE_CHECKING:
+    from preflight.engine.preparation import Prepared
 
 
 class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,6 +59,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     review: Review | None = None
     review_keys: Sequence[bytes] = ()
     digests: Digests | None = None
+    bases: BasisDigests | None = None
     tracked_tasks: frozenset[str] = frozenset()
 
     def create_context(
@@ -103,6 +108,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             mask=bus.mask,
             review_keys=self.review_keys,
             digests=self.digests,
+            bases=self.bases,
             state=state,
             module_inputs=cache(
                 partial(module_inputs, discovery=self.discovery, configs=self.configs)
@@ -128,6 +134,19 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
         return ModuleSet(self.discovery, pool, self.reboot_journal)
 
 
+def basis_digests(prepared: Prepared, digests: Digests) -> BasisDigests:
+    vault = prepared.vault
+    secret_files = {name: vault.path(name).absolute() for name in vault.entries}
+    return BasisDigests(digests, secret_files, prepared.project.facts)
+
+
+def plugin_digests(prepared: Prepared) -> dict[str, str]:
+    """Hash the executable of each plugin that the playbook uses."""
+    names = {task.module for task in prepared.playbook.tasks}
+    paths = {name: module_inputs(name, prepared.discovery, {}).executable for name in sorted(names)}
+    return {name: source_digest(path)[:16] for name, path in paths.items() if path is not None}
+
+
 def module_inputs(
     name: str, discovery: Discovery, configs: Mapping[str, Mapping[str, object]]
 ) -> ModuleInputs:
@@ -139,6 +158,7 @@ def module_inputs(
             builtin.optional_sources,
             builtin.templates,
             is_command=builtin.is_command,
+            claims=builtin.claims,
         )
     plugin = discovery.get(name)
     if plugin is None:

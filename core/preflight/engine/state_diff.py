@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Literal, NamedTuple, cast
 
 from preflight.engine.preparation import Prepared
-from preflight.engine.run_config import module_inputs
+from preflight.engine.run_config import basis_digests, module_inputs
 from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.events import Basis
 from preflight.events.masking import Secrets
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -66,6 +67,7 @@ async def diff_states(
     paths, playbook = prepared.state_paths, prepared.playbook
     digests = Digests(read_key(paths.folder))
     handlers = Handlers(playbook.tasks, digests)
+    bases = basis_digests(prepared, digests)
     secrets = Secrets()
     prepared.vault.mask_with(secrets.add)
     comparisons: dict[str, list[TaskComparison]] = {}
@@ -77,17 +79,22 @@ async def diff_states(
             state = read_state(path, target, digests)
             if state.playbook in ("", prepared.playbook_name):
                 stored |= state.tasks
-                due.update(state.in_progress)
-                due.update(*(handlers.find(trigger, state) for trigger in state.pending_triggers()))
+                due |= owed_tasks(state, handlers)
         scopes = _scopes(prepared, plan, dict(facts.get(target, {})))
         rows = comparisons[target] = []
         for task in plan.tasks:
             before = stored.pop(task.key, None)
-            if (not task.on_change or task.key in due) and _may_run(task, plan, scopes):
+            if (not task.on_change or task.key in due) and may_run(task, plan, scopes):
                 module = module_inputs(task.module, prepared.discovery, playbook.plugins)
                 inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
                 row = await _compare(inputs, before, digests, secrets.mask)
-                rows.append(row._replace(verdict="unfinished") if task.key in due else row)
+                if row.verdict == "same" and before is not None and before.basis is not None:
+                    basis = await bases.of(inputs, plan.host, {})
+                    if parts := _changed_parts(before.basis, basis):
+                        row = row._replace(verdict="changed", params=parts)
+                is_edited_failure = row.verdict == "changed" and before and before.partial
+                is_owed = task.key in due and not is_edited_failure
+                rows.append(row._replace(verdict="unfinished") if is_owed else row)
         rows += [
             TaskComparison("removed", key, before.name, before.module, (), before)
             for key, before in sorted(stored.items())
@@ -103,7 +110,14 @@ def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> S
     )
 
 
-def _may_run(task: TaskSpec, plan: TargetPlan, scopes: Scopes) -> bool:
+def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
+    """Return the keys of the handlers that are due, and of the tasks that are half applied."""
+    due = (key for trigger in state.pending_triggers() for key in handlers.find(trigger, state))
+    return {*due, *state.in_progress, *(key for key, task in state.tasks.items() if task.partial)}
+
+
+def may_run(task: TaskSpec, plan: TargetPlan, scopes: Scopes) -> bool:
+    """Return false if tags or conditions are known to leave a task out."""
     if task.key in plan.skipped_by_tag:
         return False
     try:
@@ -131,6 +145,12 @@ async def _compare(
     else:
         verdict = "same" if before.status in ("ok", "changed") else "unfinished"
     return TaskComparison(verdict, task.key, mask(name), task.module, changed, before)
+
+
+def _changed_parts(stored: Basis, current: Basis) -> list[str]:
+    """Name the changes that the rendered params do not show."""
+    differs = {"(task)": stored.task != current.task, "(address)": stored.login != current.login}
+    return [part for part, holds in differs.items() if holds]
 
 
 def _changed_params(stored: Mapping[str, str], current: Mapping[str, str]) -> list[str]:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Sequence
-from functools import cache
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
+from typing import Literal
 
 import msgspec
 
-from preflight.engine.findings import Assessment
-from preflight.engine.target_history import Drift, Result, TargetHistory, summarize_runs
-from preflight.events.history import PastRun, runs_folder
+from preflight.engine.findings import Assessment, PendingTask
+from preflight.engine.target_history import Result, TargetHistory, summarize_runs
+from preflight.events import Change, ItemFinished, TaskFinished, decode, to_json
+from preflight.events.history import RECORD_NAME, PastRun, runs_folder
 from preflight.events.last_seen import Sighting, read_last_seen
 from preflight.project.inventory.hosts import Host
 from preflight.run.link.protocol import is_listening
@@ -44,27 +45,38 @@ class TargetStatus(msgspec.Struct, frozen=True):
         return self.sighting.reachable if self.sighting.checked_at else None
 
     @property
+    def contact(self) -> Literal["up", "down", "no_login"] | None:
+        """The outcome of the last connection attempt. Only a target that is silent is down."""
+        if self.reachable is False:
+            return "no_login" if self.sighting.login_failed else "down"
+        return "up" if self.reachable else None
+
+    @property
     def last_result(self) -> Result | None:
         """The outcome of the latest check or apply."""
         return next(iter(self.history.results), None)
 
     @property
     def pending(self) -> int | None:
-        """The number of pending changes, or None if none is known but some tasks are unchecked."""
-        drift = self.history.drift.values()
-        count = sum(len(entry.pending) for entry in drift)
-        return count if count or (drift and not any(entry.unknown for entry in drift)) else None
+        """The number of pending tasks. It is 0 only if the target is in order, and else None."""
+        if self.assessment is None:
+            return None
+        return len(self.assessment.pending) or (0 if self.assessment.is_in_order else None)
 
     @property
     def pending_at(self) -> str:
-        """The time of the oldest check that contributes to :attr:`pending`."""
-        drift: list[Drift] = list(self.history.drift.values())
-        differing = [entry for entry in drift if entry.pending]
-        return min((entry.at for entry in differing or drift), default="")
+        """The time of the oldest evidence that contributes to :attr:`pending`."""
+        if self.assessment is None or self.pending is None:
+            return ""
+        times = [task.at for task in self.assessment.pending] or self.assessment.playbooks.values()
+        return min(filter(None, times), default="")
 
 
 def fleet_status(
-    project: Path, hosts: Sequence[Host], runs: Sequence[PastRun]
+    project: Path,
+    hosts: Sequence[Host],
+    runs: Sequence[PastRun],
+    assessments: Mapping[str, Assessment] | None = None,
 ) -> list[TargetStatus]:
     """Return the status of ``hosts``. Runs recorded in another project are ignored."""
     folder = runs_folder(project).resolve()
@@ -80,15 +92,27 @@ def fleet_status(
             for result in histories.get(target, TargetHistory()).results
         )
     }
+    return [
+        TargetStatus(
+            host,
+            sightings.get(host.name) or Sighting(),
+            histories.get(host.name) or TargetHistory(),
+            active.get(host.name, ""),
+            (assessments or {}).get(host.name),
+        )
+        for host in hosts
+    ]
 
-    @cache
-    def exists(playbook: str) -> bool:
-        return os.path.exists(project / playbook)
 
-    statuses: list[TargetStatus] = []
-    for host in hosts:
-        history = histories.get(host.name) or TargetHistory()
-        history.drift = {path: drift for path, drift in history.drift.items() if exists(path)}
-        sighting = sightings.get(host.name) or Sighting()
-        statuses.append(TargetStatus(host, sighting, history, active.get(host.name, "")))
-    return statuses
+def pending_changes(project: Path, status: TargetStatus) -> dict[PendingTask, list[Change]]:
+    """Read the diff of each pending task from its run's record, if that still exists. Blocks."""
+    pending = status.assessment.pending if status.assessment else []
+    changes: dict[tuple[str, str], list[Change]] = {}
+    target = b'"target":' + to_json(status.host.name)
+    for run_id in {task.run_id for task in pending if task.run_id}:
+        with suppress(OSError), (runs_folder(project) / run_id / RECORD_NAME).open("rb") as lines:
+            for line in lines:
+                event = decode(line) if b'"changes":' in line and target in line else None
+                if isinstance(event, TaskFinished | ItemFinished):
+                    changes.setdefault((run_id, event.task), []).extend(event.changes)
+    return {task: changes.get((task.run_id, task.run_key), []) for task in pending}

@@ -1,13 +1,13 @@
-"""Summarize a project's run records by target: results, pending changes and due restarts.
+"""Summarize a project's run records by target: results, evidence and due restarts.
 
-The summary is cached, so each record is read once and its findings outlive it. A missing or damaged
-cache is rebuilt from the remaining records.
+The summary is cached, so each event is read once and its findings outlive the record. A missing or
+damaged cache is rebuilt from the remaining records.
 """
 
 from __future__ import annotations
 
+import heapq
 import os
-import zlib
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -15,8 +15,25 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from preflight.engine.evidence import (
+    Attempt,
+    Evidence,
+    Ledger,
+    Run,
+    keys_checksum,
+    legacy_identity,
+    with_plugin,
+)
 from preflight.errors import Reason
-from preflight.events import Counts, ItemFinished, RunStarted, TargetFinished, TaskFinished, decode
+from preflight.events import (
+    Event,
+    ItemFinished,
+    RunStarted,
+    TargetFinished,
+    TaskFinished,
+    TaskStarted,
+    decode,
+)
 from preflight.events.history import PastRun
 from preflight.events.types import timestamp
 from preflight.system.atomic import atomic_write
@@ -24,9 +41,15 @@ from preflight.system.paths import ensure_private_directory
 
 _MAX_RESULTS = 10
 _MAX_MESSAGE_CHARS = 200
-_NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
-_RESULT_EVENTS = (b'{"type":"task_finished"', b'{"type":"target_finished"')
-_ITEM_EVENT = b'{"type":"item_finished"'
+_NO_LEDGER = msgspec.Raw(b"{}")
+# The starts of the lines that matter, each with a text that such a line must contain.
+_RELEVANT = (
+    (b'{"type":"task_finished"', b""),
+    (b'{"type":"task_started"', b'"phase":"apply"'),
+    (b'{"type":"item_finished"', b"restart"),
+    (b'{"type":"target_finished"', b""),
+    (b'{"type":"run_started"', b""),
+)
 
 
 class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -41,34 +64,42 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
     message: str = ""
 
 
-class Drift(msgspec.Struct, omit_defaults=True):
-    """The difference between a target and one playbook, last examined in full at ``at``.
-
-    ``pending`` maps the keys of tasks that would change to their names. ``unknown`` lists the keys
-    of tasks that failed or have never been checked.
-    """
-
+class _LegacyDrift(msgspec.Struct):
     at: str
-    updated_at: str = ""
-    keys_checksum: int = -1
     pending: dict[str, str] = {}
-    unknown: list[str] = []
 
 
 class TargetHistory(msgspec.Struct, omit_defaults=True):
-    """A target's recent results, newest first, and its drift by playbook path.
+    """A target's recent results, newest first.
 
     ``restart_cause`` names the task that needs a restart, as of ``restart_at``, or is empty.
     """
 
     results: list[Result] = []
-    drift: dict[str, Drift] = {}
     restart_cause: str = ""
     restart_at: str = ""
+    raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
+    legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
+
+    def read_ledger(self) -> Ledger:
+        """Decode the evidence, which the first paint of a large fleet has no time for."""
+        if self.raw_ledger != _NO_LEDGER:
+            with suppress(msgspec.DecodeError, UnicodeDecodeError):
+                return msgspec.json.decode(self.raw_ledger, type=Ledger)
+        ledger = Ledger()
+        for result in reversed(self.results):
+            attempt = Attempt(result.at, result.run_id, result.mode, result.status)
+            ledger.attempts[result.playbook] = attempt
+        for playbook, drift in self.legacy_drift.items():
+            ledger.attempts.setdefault(playbook, Attempt(drift.at))
+            for key, name in drift.pending.items():
+                entry = Evidence(playbook, key, name, drift.at, differs=True)
+                ledger.evidence[legacy_identity(playbook, key)] = entry
+        return ledger
 
 
 class _Cache(msgspec.Struct):
-    record_sizes: dict[str, int] = {}
+    record_sizes: dict[str, int] = {}  # the bytes that have been read
     targets: dict[str, TargetHistory] = {}
 
 
@@ -90,20 +121,76 @@ def summarize_runs(project: Path, runs: Sequence[PastRun]) -> dict[str, TargetHi
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         cache = _Cache()
     sizes: dict[str, int] = {}
+    readers: dict[str, _Reader] = {}
     for run in reversed(runs):
         if run.started is None:
             continue
         key = f"{run.run_id} {run.started.ts}"  # an ID can be reused after pruning
+        sizes[key] = offset = cache.record_sizes.get(key, 0)
         with suppress(OSError):
             size = run.record.stat().st_size
-            if cache.record_sizes.get(key) != size and not run.is_script:
-                _add_run(cache.targets, run, run.started, _playbook_path(project, run, run.started))
+            if size > offset and run.is_script:
+                sizes[key] = size
+            elif size > offset:
+                readers[key] = _Reader(project, run, run.started, offset)
+    summary = _Summary(cache.targets)
+    for group in _concurrent(list(readers.values())):
+        for reader, event in heapq.merge(*group, key=lambda pair: pair[1].ts):
+            summary.add(reader, event)
+    sizes |= {key: reader.offset for key, reader in readers.items()}
+    # Another process may have read a run that is newer than ``runs``.
+    for key, size in cache.record_sizes.items():
+        if key not in sizes and os.path.isdir(path.parents[1] / "runs" / key.partition(" ")[0]):
             sizes[key] = size
     if sizes != cache.record_sizes:
         with suppress(OSError, UnicodeEncodeError):
+            summary.encode_ledgers()
             ensure_private_directory(path.parent)
             atomic_write(path, msgspec.json.encode(_Cache(sizes, cache.targets)))
     return cache.targets
+
+
+class _Reader:
+    """Iterates over the relevant events of a record from ``offset``, which it advances."""
+
+    def __init__(self, project: Path, past: PastRun, started: RunStarted, offset: int) -> None:
+        keys = frozenset(source.key for source in started.sources)
+        playbook = _playbook_path(project, past, started)
+        self.run = Run(past.run_id, started.mode, playbook, keys, started.plugin_digests)
+        self.started = started
+        self.ended_at = (
+            past.finished.ts if past.finished else timestamp(past.record.stat().st_mtime)
+        )
+        self.offset = offset
+        self._record = past.record
+
+    def __iter__(self) -> Iterator[tuple[_Reader, Event]]:
+        with suppress(OSError), self._record.open("rb") as lines:
+            lines.seek(self.offset)
+            for line in lines:
+                if not line.endswith(b"\n"):  # it is still being written
+                    return
+                self.offset += len(line)
+                if not any(line.startswith(start) and text in line for start, text in _RELEVANT):
+                    continue
+                event = decode(line)
+                if self.started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
+                    event = replace(event, needs_restart=_restart_in_format_1(event, self.run.mode))
+                if event is not None:
+                    yield self, event
+
+
+def _concurrent(readers: Sequence[_Reader]) -> list[list[_Reader]]:
+    """Group the runs that overlap. Only within a group does the clock order the events."""
+    groups: list[list[_Reader]] = []
+    start = end = ""
+    for reader in readers:
+        if not groups or not start <= reader.started.ts < end:
+            groups.append([])
+            end = ""
+        groups[-1].append(reader)
+        start, end = reader.started.ts, max(end, reader.ended_at)
+    return groups
 
 
 def _playbook_path(project: Path, run: PastRun, started: RunStarted) -> str:
@@ -113,94 +200,85 @@ def _playbook_path(project: Path, run: PastRun, started: RunStarted) -> str:
         request = msgspec.json.decode(data, type=_StoredRequest)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         request = _StoredRequest(started.path)
-    path = Path(os.path.realpath(project / request.folder / request.playbook))
+    return playbook_name(project, Path(request.folder, request.playbook))
+
+
+def playbook_name(project: Path, playbook: Path) -> str:
+    """Return the real path of a playbook, relative to the project if it is inside."""
+    path = Path(os.path.realpath(project / playbook))
     return (path.relative_to(project) if path.is_relative_to(project) else path).as_posix()
 
 
-def _add_run(
-    targets: dict[str, TargetHistory], run: PastRun, started: RunStarted, playbook: str
-) -> None:
-    """Merge a run into ``targets``. Merging it again, after its record grew, is harmless."""
-    now = timestamp()
-    for end, tasks, restarts in _read_targets(run, started):
-        # A run with a wrong clock would otherwise stay the newest for years.
-        if end.status == "not_started" or end.ts > now:
-            continue
-        history = targets.setdefault(end.target, TargetHistory())
-        failures = (f"{task.name}: {task.error}" for task in tasks if task.status == "failed")
-        message = (end.message or next(failures, "")).partition("\n")[0][:_MAX_MESSAGE_CHARS]
-        changed = sum(task.status == "changed" for task in tasks)
-        result = Result(end.ts, run.run_id, started.mode, playbook, end.status, changed, message)
-        results = [result, *(other for other in history.results if other.run_id != run.run_id)]
-        history.results = sorted(results, key=lambda entry: entry.at, reverse=True)[:_MAX_RESULTS]
-        if end.status != "unreachable":
-            _update_drift(history, result, tasks, started)
-        for task in tasks:
-            due = (
-                task.task in restarts or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart
-            )
-            if due is not None and task.ts >= history.restart_at:
-                history.restart_at = task.ts
-                history.restart_cause = (task.name or task.task) if due else ""
+class _Summary:
+    """Merges events into the histories of their targets."""
+
+    def __init__(self, targets: dict[str, TargetHistory]) -> None:
+        self._targets = targets
+        self._ledgers: dict[str, Ledger] = {}
+        self._loops_to_restart: set[tuple[str, str, str]] = set()
+
+    def add(self, reader: _Reader, event: Event) -> None:
+        run = reader.run
+        if isinstance(event, TaskStarted | TaskFinished) and event.basis and run.plugin_digests:
+            digest = run.plugin_digests.get(event.module, "")
+            event = replace(event, basis=with_plugin(event.basis, digest))
+        if isinstance(event, RunStarted):
+            checksum = keys_checksum(run.keys) if event.format >= 3 else None
+            result = Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
+            for target in event.targets:
+                self._ledger(target).attempt(run, event.ts, checksum)
+                self._set_result(target, run, result)
+        elif isinstance(event, TaskStarted) and event.phase == "apply":
+            self._ledger(event.target).begin_change(run, event)
+        elif isinstance(event, ItemFinished) and event.needs_restart:
+            self._loops_to_restart.add((run.run_id, event.target, event.task))
+        elif isinstance(event, TaskFinished):
+            self._ledger(event.target).finish_task(run, event)
+            self._finish_task(run, event)
+        elif isinstance(event, TargetFinished):
+            self._ledger(event.target).finish_target(run, event)
+            result = self._result(event, run)
+            message = _first_line(event.message) or result.message
+            result = replace(result, at=event.ts, status=event.status, message=message)
+            self._set_result(event.target, run, None if event.status == "not_started" else result)
+
+    def encode_ledgers(self) -> None:
+        for target, ledger in self._ledgers.items():
+            history = self._targets[target]
+            history.raw_ledger, history.legacy_drift = msgspec.Raw(msgspec.json.encode(ledger)), {}
+
+    def _ledger(self, target: str) -> Ledger:
+        if target not in self._ledgers:
+            self._ledgers[target] = self._targets.setdefault(target, TargetHistory()).read_ledger()
+        return self._ledgers[target]
+
+    def _finish_task(self, run: Run, task: TaskFinished) -> None:
+        if task.status in ("changed", "failed"):
+            result = self._result(task, run)
+            failure = _first_line(f"{task.name}: {task.error}") if task.status == "failed" else ""
+            changed, message = result.changed + (not failure), result.message or failure
+            result = replace(result, at=task.ts, changed=changed, message=message)
+            self._set_result(task.target, run, result)
+        in_loop = (run.run_id, task.target, task.task) in self._loops_to_restart
+        due = in_loop or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart
+        if due is not None:
+            history = self._targets[task.target]
+            history.restart_at = task.ts
+            history.restart_cause = (task.name or task.task) if due else ""
+
+    def _result(self, event: Event, run: Run) -> Result:
+        results = self._targets[event.target].results
+        first = Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
+        return next((result for result in results if result.run_id == run.run_id), first)
+
+    def _set_result(self, target: str, run: Run, result: Result | None) -> None:
+        history = self._targets[target]
+        others = [other for other in history.results if other.run_id != run.run_id]
+        history.results = [result, *others][:_MAX_RESULTS] if result else others
 
 
-def _read_targets(
-    run: PastRun, started: RunStarted
-) -> Iterator[tuple[TargetFinished, list[TaskFinished], set[str]]]:
-    """Yield each target's last event, its tasks, and the keys of loops that need a restart."""
-    tasks: dict[str, list[TaskFinished]] = {}
-    restarts: dict[str, set[str]] = {}
-    with run.record.open("rb") as lines:
-        for line in lines:
-            is_relevant = line.startswith(_RESULT_EVENTS) or (
-                line.startswith(_ITEM_EVENT) and b"restart" in line
-            )
-            event = decode(line) if is_relevant else None
-            if started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
-                event = replace(event, needs_restart=_restart_in_format_1(event, started.mode))
-            if isinstance(event, ItemFinished) and event.needs_restart:
-                restarts.setdefault(event.target, set()).add(event.task)
-            if isinstance(event, TaskFinished):
-                tasks.setdefault(event.target, []).append(event)
-            elif isinstance(event, TargetFinished):
-                yield event, tasks.pop(event.target, []), restarts.pop(event.target, set())
-    for target, done in tasks.items():
-        end = TargetFinished(ts=done[-1].ts, target=target, status="unfinished", counts=Counts())
-        yield end, done, restarts.get(target, set())
-
-
-def _update_drift(
-    history: TargetHistory, result: Result, tasks: Sequence[TaskFinished], started: RunStarted
-) -> None:
-    """Record the tasks that a run examined, keeping earlier findings about the others."""
-    previous = history.drift.get(result.playbook)
-    if previous is not None and previous.updated_at > result.at:
-        return
-    drift = previous or Drift(result.at)
-    keys = {*(source.key for source in started.sources), *(task.task for task in tasks)}
-    checksum = zlib.crc32(ascii(sorted(keys)).encode())
-    # After tasks were added or removed, those that this run left out may be new.
-    unknown = set(drift.unknown if drift.keys_checksum == checksum else keys)
-    drift.keys_checksum = checksum
-    if started.sources:  # forget tasks that were removed from the playbook
-        drift.pending = {key: name for key, name in drift.pending.items() if key in keys}
-    examined = 0
-    for task in tasks:
-        differs = task.status == "changed" and result.mode == "check"
-        if differs or task.reason == Reason.NOT_AS_REVIEWED:
-            drift.pending[task.task] = task.name
-        elif task.status in ("ok", "changed") or task.reason in _NOT_NEEDED:
-            drift.pending.pop(task.task, None)
-        else:
-            if task.status != "skipped":
-                unknown.add(task.task)
-            continue
-        unknown.discard(task.task)
-        examined += 1
-    drift.unknown, drift.updated_at = sorted(unknown - set(drift.pending)), result.at
-    if examined == len(keys):
-        drift.at = result.at
-    history.drift[result.playbook] = drift
+def _first_line(text: str) -> str:
+    return text.partition("\n")[0][:_MAX_MESSAGE_CHARS]
 
 
 def _restart_in_format_1(event: TaskFinished | ItemFinished, mode: str) -> bool | None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from preflight.events.codec import decode, encode, to_json
 from preflight.events.types import (
     AnyEvent,
+    Basis,
     By,
     CancelFinished,
     CancelRequested,
@@ -59,6 +60,7 @@ from preflight.events.types import (
 
 __all__ = [
     "AnyEvent",
+    "Basis",
     "By",
     "CancelFinished",
     "CancelRequested",

@@ -24,6 +24,7 @@ from preflight.system.atomic import BINARY
 
 RECORD_NAME = "events.ndjson"
 
+_ORDER_NAME = "order"
 _RUN_ID = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
 _TAIL_BYTES = 64 * 1024  # how much of a record's end is read to find its last event
 
@@ -60,12 +61,17 @@ class History:
 
 
 class PastRun(msgspec.Struct, frozen=True, kw_only=True):
-    """A recorded run. ``finished`` is None while it is running, or if it crashed."""
+    """A recorded run. ``finished`` is None while it is running, or if it crashed.
+
+    ``order`` is its start in microseconds, raised above that of earlier runs if the clock went
+    back. It is 0 for a run of an earlier release.
+    """
 
     run_id: str
     folder: Path
     started: RunStarted | None
     finished: RunFinished | None
+    order: int = 0
 
     @property
     def record(self) -> Path:
@@ -114,6 +120,20 @@ def create_run_folder(project: Path, run_id: str) -> Path:
     return folder
 
 
+def record_order(folder: Path) -> None:
+    """Place a new run after all others of its project, whatever the clock says."""
+    with contextlib.suppress(OSError):
+        latest = max(map(_read_order, folder.parent.iterdir()), default=0)
+        (folder / _ORDER_NAME).write_text(str(max(time.time_ns() // 1000, latest + 1)))
+
+
+def _read_order(folder: Path) -> int:
+    try:
+        return int((folder / _ORDER_NAME).read_bytes())
+    except (OSError, ValueError):
+        return 0
+
+
 def _write_gitignore(folder: Path) -> None:
     """Make Git ignore runs and state, which contain command-line variables in plain text."""
     with contextlib.suppress(OSError), (folder / ".gitignore").open("x") as file:
@@ -125,12 +145,15 @@ def list_runs(
 ) -> list[PastRun]:
     """Return the projects' readable runs, newest first. ``include`` filters by directory.
 
-    A run dated in the future had a wrong clock and sorts as the oldest. Otherwise it would stay the
-    newest for years, and new runs would be pruned first.
+    A run without an order is sorted by its start. If that is in the future, its clock was wrong and
+    it sorts as the oldest: it would stay the newest for years, and new runs would be pruned first.
     """
     now = timestamp()
 
     def sort_key(run: PastRun) -> tuple[bool, str]:
+        if run.order and run.started:
+            with contextlib.suppress(OverflowError, ValueError, OSError):
+                return True, timestamp(run.order / 10**6)
         started_at = run.started.ts if run.started else ""
         return started_at <= now, started_at
 
@@ -166,6 +189,7 @@ def read_run(folder: Path) -> PastRun:
         folder=folder,
         started=first if isinstance(first, RunStarted) else None,
         finished=last if isinstance(last, RunFinished) else None,
+        order=_read_order(folder),
     )
 
 

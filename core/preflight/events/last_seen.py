@@ -36,13 +36,14 @@ _log = logging.getLogger(__name__)
 class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The known state of one target. Times are RFC 3339, or empty for never.
 
-    ``reachable`` and ``error`` describe the last attempt, at ``checked_at``. The other fields come
-    from successful attempts, of which the last was at ``seen_at``.
+    ``reachable``, ``error`` and ``login_failed`` describe the last attempt, at ``checked_at``. The
+    other fields come from successful attempts, of which the last was at ``seen_at``.
     """
 
     checked_at: str = ""
     reachable: bool = False
     error: str = ""
+    login_failed: bool = False
     seen_at: str = ""
     info: TargetInfo | None = None
     mac: str = ""
@@ -86,7 +87,9 @@ class LastSeenRecorder:
         """Record the contact that an event reports, if any."""
         if isinstance(event, TargetReady):
             self.record_success(event.target, event.info, event.mac)
-        elif isinstance(event, (TargetUnreachableEvent, TargetWaiting)):
+        elif isinstance(event, TargetUnreachableEvent):
+            self.record_failure(event.target, event.reason, login_failed=event.login_failed)
+        elif isinstance(event, TargetWaiting):
             self.record_failure(event.target, event.reason)
         elif isinstance(event, RunFinished):
             self.save()
@@ -95,11 +98,13 @@ class LastSeenRecorder:
         """Record a successful connection."""
         now = timestamp()
         self._update(target, checked_at=now, seen_at=now, reachable=True, error="", info=info)
+        self._update(target, login_failed=False)
         if mac:
             self._update(target, mac=mac)
 
-    def record_failure(self, target: str, error: str) -> None:
+    def record_failure(self, target: str, error: str, *, login_failed: bool = False) -> None:
         """Record a failed connection."""
+        self._update(target, login_failed=login_failed)
         self._update(target, checked_at=timestamp(), reachable=False, error=error)
 
     def record_facts(self, target: str, facts: Mapping[str, object]) -> None:

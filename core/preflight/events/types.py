@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-RECORD_FORMAT = 2
+RECORD_FORMAT = 3
 
 Stream: TypeAlias = Literal["out", "err", "plugin"]
 
@@ -76,11 +76,26 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     after: str | None = None
 
 
+class Basis(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Digests of what a task's result depends on, keyed with the project's key.
+
+    They cover the ``task`` as written, the target's address and ``login``, the ``variables`` and
+    secrets that the task reads, and the content of its ``sources``. ``files`` names those by param.
+    """
+
+    task: str
+    login: str
+    variables: str = ""
+    sources: str = ""
+    files: dict[str, list[str]] = {}
+
+
 class TaskStarted(Event, frozen=True, kw_only=True, tag="task_started"):
     """A task phase started: ``check`` first, then ``apply`` if needed.
 
     ``params`` holds the rendered params as text, truncated if long, in the first phase only. For a
-    loop, they are those of the first item.
+    loop, they are those of the first item. The apply phase has the ``basis``, and ``claims``:
+    digests of the properties that the task sets, and of their values.
     """
 
     name: str
@@ -88,6 +103,8 @@ class TaskStarted(Event, frozen=True, kw_only=True, tag="task_started"):
     index: int
     phase: Phase
     params: dict[str, str] = {}
+    basis: Basis | None = None
+    claims: dict[str, str] = {}
 
 
 class TaskOutput(Event, frozen=True, kw_only=True, tag="task_output"):
@@ -163,7 +180,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     own. ``secrets`` names the secrets that the task received. In an apply, ``given`` holds a digest
     of each param, keyed with the project's key. ``needs_restart`` says whether the machine must
     restart, and is absent if the task cannot tell. ``partly_applied`` marks a task that is known to
-    have changed the target although its status is not ``changed``.
+    have changed the target although its status is not ``changed``. ``basis`` is absent if the task
+    was not examined.
     """
 
     status: Status
@@ -179,6 +197,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     difference: str = ""
     secrets: list[str] = []
     given: dict[str, str] = {}
+    basis: Basis | None = None
     partly_applied: bool = False
     needs_restart: bool | None = None
 
@@ -265,9 +284,14 @@ class TargetReady(Event, frozen=True, kw_only=True, tag="target_ready"):
 
 
 class TargetUnreachableEvent(Event, frozen=True, kw_only=True, tag="target_unreachable"):
-    """The target could not be reached; none of its tasks ran."""
+    """The target could not be reached; none of its tasks ran.
+
+    ``login_failed`` means that it is not simply offline: it refused the login, its identity could
+    not be verified, or the login's settings are unusable.
+    """
 
     reason: str
+    login_failed: bool = False
 
 
 class PlanRefused(Event, frozen=True, kw_only=True, tag="plan_refused"):
@@ -333,7 +357,9 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     """The first event of a run.
 
     ``by`` names the user and machine that started it. ``sources`` lists each task once.
-    ``format`` is the version of the record: ``needs_restart`` exists from version 2.
+    ``plugin_digests`` identifies the executable of each plugin that a task uses.
+    ``format`` is the version of the record: ``needs_restart`` exists from version 2, and ``basis``
+    from version 3.
     """
 
     mode: Phase
@@ -347,6 +373,7 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     by: str = ""
     plugin_places: list[PluginPlace] = []
     sources: list[TaskSource] = []
+    plugin_digests: dict[str, str] = {}
     format: int = 1
 
 

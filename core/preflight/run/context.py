@@ -22,6 +22,7 @@ from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.run.output import EmitLines
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
+from preflight.run.task_basis import BasisDigests
 from preflight.run.task_inputs import ModuleInputs, VerifyFolder
 
 
@@ -76,6 +77,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     review_keys: Sequence[bytes] = ()
     """Keys for fingerprints that involve secrets. New fingerprints use the first."""
     digests: Digests | None = None
+    bases: BasisDigests | None = None
     state: StateStore | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (

@@ -47,7 +47,7 @@ async def _retry(target: Target, deadline: float) -> None:
             return
         except TargetOfflineError as exc:
             if time.monotonic() >= deadline:
-                raise TargetUnreachable(f"still offline after waiting: {exc.message}") from exc
+                raise TargetOfflineError(f"still offline after waiting: {exc.message}") from exc
             delay_s = min(delay_s * 1.5, MAX_DELAY_S)
         except TargetUnreachable:
             # A booting machine may refuse logins. More than one retry could lock the account.

@@ -60,6 +60,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     warnings: list[str] = []
     started_by: str = ""
     sources: list[TaskSource] = []
+    plugin_digests: dict[str, str] = {}
 
 
 class Runner:
@@ -191,6 +192,7 @@ class Runner:
             by=options.started_by,
             plugin_places=options.plugin_folders,
             sources=options.sources,
+            plugin_digests=options.plugin_digests,
             format=RECORD_FORMAT,
         )
         context.emit(event)

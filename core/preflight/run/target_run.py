@@ -12,7 +12,7 @@ from typing import cast
 from msgspec.structs import asdict
 
 from preflight.control import CancelRequest, Stopped
-from preflight.errors import PreflightError, Reason
+from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import (
     Counts,
     Diagnostic,
@@ -307,7 +307,10 @@ class TargetRun:
         return self._finished("refused", reason=violations[0].reason, message=message)
 
     def _unreachable(self, exc: PreflightError) -> str:
-        self._context.emit(TargetUnreachableEvent(target=self._name, reason=exc.message))
+        login_failed = not isinstance(exc, TargetOfflineError)
+        self._context.emit(
+            TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
+        )
         for task in self._plan.tasks[:1]:
             self._outcomes.record(task.key, "unreachable")
         return self._finished("unreachable", reason=exc.reason, message=exc.message)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 import msgspec
 
@@ -31,6 +31,19 @@ VerifyFolder = Callable[[str, Path, Collection[str]], None]
 """Raises if a source folder, given by name and path, is incomplete under the exclude patterns."""
 
 
+class Claim(Protocol):
+    """The value that a task gives to one aspect of an object, as a built-in declares it."""
+
+    @property
+    def subject(self) -> object: ...
+    @property
+    def aspect(self) -> str: ...
+    @property
+    def value(self) -> object: ...
+    @property
+    def partial(self) -> bool: ...
+
+
 class ModuleInputs(NamedTuple):
     """A module's inputs besides its params.
 
@@ -45,6 +58,7 @@ class ModuleInputs(NamedTuple):
     working_dir: Path = Path()
     config: Mapping[str, object] = {}
     is_command: bool = False  # its params are the user's code
+    claims: Callable[[Args], Iterable[Claim]] | None = None
 
 
 class TaskInputs:
@@ -111,6 +125,20 @@ class TaskInputs:
             with suppress(PreflightError):  # reported when the item runs
                 if loop_items.may_be_enabled(index):
                     yield index, loop_items.args(index), loop_items.renderer(index)
+
+    def source_names(self) -> dict[str, list[str]]:
+        """Return the names of the sources of all items by param, as far as they are known."""
+        params = {
+            name: value
+            for name, value in self.spec.params.items()
+            if self.is_source(name) or self._may_be_source(name)
+        }
+        names: dict[str, dict[str, None]] = {}
+        with suppress(PreflightError):  # reported when the task runs
+            for _, args, _ in self.items(params, self.scope) if params else ():
+                for param, name in self.sources(args):
+                    names.setdefault(param, {})[name] = None
+        return {param: list(found) for param, found in names.items()}
 
     def verify_folders(self, verify: VerifyFolder) -> None:
         if not any(map(self.is_source, self.spec.params)):

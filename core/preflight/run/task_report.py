@@ -10,7 +10,7 @@ from typing import cast
 import msgspec
 
 from preflight.errors import PreflightError
-from preflight.events import Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
+from preflight.events import Basis, Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.project.playbook.model import Playbook, TaskSpec
@@ -46,6 +46,7 @@ class TaskReport:
         self._name = ""  # rendered lazily
         self._started_at = time.monotonic()
         self.param_digests: dict[str, str] = {}
+        self.basis: Basis | None = None
         self._display_params: dict[str, str] = {}
         self.output = TaskOutputBuffer(context.target.name, spec.key, context.emit_lines)
         self.changes: list[Change] = []
@@ -82,7 +83,7 @@ class TaskReport:
         """Record that the target has changed, whatever the task's status will be."""
         self._made_change = True
 
-    def started(self, phase: Phase) -> None:
+    def started(self, phase: Phase, claims: dict[str, str] | None = None) -> None:
         """Flush the previous phase's output and emit ``task_started``."""
         self.output.end()
         self.has_changed = phase == "apply"
@@ -95,6 +96,8 @@ class TaskReport:
                 index=self._index,
                 phase=phase,
                 params=self._display_params if phase == "check" else {},
+                basis=self.basis if phase == "apply" else None,
+                claims=claims or {},
             )
         )
 
@@ -121,6 +124,7 @@ class TaskReport:
                 difference=self.difference if self._context.dry_run else "",
                 secrets=list(self._secrets),
                 given=self.param_digests,
+                basis=self.basis,
                 partly_applied=self._made_change and status != "changed",
                 needs_restart=self.needs_restart,
             )

@@ -6,9 +6,8 @@ import hashlib
 import hmac
 import re
 from collections.abc import Collection, Mapping, Sequence
-from functools import cache
 from pathlib import Path
-from typing import NoReturn, cast
+from typing import NoReturn
 
 import msgspec
 
@@ -20,7 +19,7 @@ from preflight.plan.review import VERSION, Fingerprint
 from preflight.project.playbook.used_vars import texts_of, used_vars
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
-from preflight.run.state.digests import canonical_json
+from preflight.run.state.digests import canonical_json, significant_fields
 from preflight.run.task_inputs import TaskInputs
 
 _CHECK_AGAIN = "check and review it again"
@@ -210,9 +209,9 @@ class TaskReview:
         except PreflightError:  # an invalid template, which fails the task only if it is used
             variables = context.scope.vars
         return self._digest(
-            _fields(spec, _EXEMPT_IN_TASK),
+            significant_fields(spec, _EXEMPT_IN_TASK),
             variables,
-            _fields(context.host, _EXEMPT_IN_HOST),
+            significant_fields(context.host, _EXEMPT_IN_HOST),
             context.target.account.uid,  # ssh_config can choose the user too
             ctx.become and ctx.become.user,
         )
@@ -273,25 +272,6 @@ class TaskReview:
 
     def _version_1_digest(self, *values: object) -> str:
         return _sha256(self._mask(canonical_json(values).decode()).encode())
-
-
-def _fields(value: object, exempt: Collection[str]) -> object:
-    """Return a struct's fields, without defaults: a new field must not void saved reviews."""
-    if isinstance(value, tuple):
-        return [_fields(member, exempt) for member in cast("tuple[object, ...]", value)]
-    if not isinstance(value, msgspec.Struct):
-        return value
-    names, defaults = value.__struct_fields__, _defaults(type(value))
-    pairs = ((name, getattr(value, name)) for name in names if name not in exempt)
-    return {name: _fields(field, exempt) for name, field in pairs if field != defaults[name]}
-
-
-@cache
-def _defaults(kind: type[msgspec.Struct]) -> dict[str, object]:
-    return {
-        field.name: field.default_factory() if callable(field.default_factory) else field.default
-        for field in msgspec.structs.fields(kind)
-    }
 
 
 def _summarize(changes: Sequence[Change], message: str) -> dict[tuple[str, str], str]:

@@ -94,10 +94,12 @@ class TaskRun:
                 try:
                     is_enabled = self._is_enabled()
                 except PreflightError as exc:
+                    await self._record_basis(with_sources=False)
                     if exc.reason is Reason.UNKNOWN_VALUE:
                         with suppress(PreflightError):  # a review can still approve the params
                             await self._review.bind(self._prepare(cancel_scope)[1])
                     raise
+                await self._record_basis(with_sources=is_enabled)
                 if not is_enabled:
                     return self.skip(Reason.WHEN_FALSE)
                 return await self._converge(cancel_scope)
@@ -168,6 +170,11 @@ class TaskRun:
         return self._scopes.actions_enabled(spec) and (
             spec.for_each is not None or evaluate_condition(spec.when, self._scope)
         )
+
+    async def _record_basis(self, *, with_sources: bool) -> None:
+        if (bases := self._context.bases) is not None:
+            files = self._inputs.source_names() if with_sources else {}
+            self.report.basis = await bases.of(self._inputs, self._context.host, files)
 
     def _args(self) -> dict[str, object]:
         return cast("dict[str, object]", render(self._spec.params, self._scope))
@@ -317,7 +324,8 @@ class TaskRun:
         await self._review.authorize()
         if self._context.state is not None:
             await self._context.state.before_change(self._context.target.name, self._spec.key)
-        self.report.started("apply")
+        bases, basis = self._context.bases, self.report.basis
+        self.report.started("apply", bases and basis and bases.claims(self._inputs, basis))
 
     async def _detect_change(self, failures: Iterable[FailedApply]) -> None:
         """Check again after a failure, if a later run must know whether the target has changed."""

@@ -8,8 +8,12 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Callable
 from datetime import UTC, tzinfo
+from pathlib import Path
 from typing import TypeAlias
 
+from msgspec.structs import replace
+
+from preflight.errors import Reason
 from preflight.events import (
     CancelFinished,
     CancelRequested,
@@ -36,6 +40,7 @@ from preflight.events import (
     TransferProgress,
     status_word,
 )
+from preflight.events.history import commands_folder
 from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.clock import format_duration, time_of_day
@@ -100,6 +105,8 @@ class TextView:
         self._failure_is_last = False  # if so, the summary need not repeat it
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._dry_run = False
+        self._is_exec = False  # its playbook may have a task for each kind of system
+        self._unused_tasks = 0
         self._has_one_target = True
         self._warnings = Warnings()
         self._shown_warnings: set[int] = set()  # by identity
@@ -112,7 +119,7 @@ class TextView:
             case RunStarted():
                 self._run_started(event)
             case TargetStarted():
-                self._totals[event.target] = len(event.tasks)
+                self._totals[event.target] = 0 if self._is_exec else len(event.tasks)
                 background = [task for task in event.tasks if task.background]
                 self._background_names |= {
                     (event.target, task.key): task.name for task in background
@@ -139,6 +146,8 @@ class TextView:
                     event, self._item_label(event), " ", self._status_piece(event.status)
                 )
                 self._show_changes(event.changes)
+            case TaskFinished() if self._is_exec and event.reason == Reason.WHEN_FALSE:
+                self._unused_tasks += 1
             case TaskFinished():
                 self._task_finished(event)
             case TargetWaiting():
@@ -205,6 +214,8 @@ class TextView:
 
     def _run_started(self, event: RunStarted) -> None:
         self._dry_run = event.mode == "check"
+        folder = Path(event.path).parent
+        self._is_exec = folder == commands_folder(folder.parent.parent)
         self._has_one_target = len(event.targets) <= 1
         mode = "check (nothing is changed)" if self._dry_run else "apply"
         size = pluralize(len(event.targets), "target")
@@ -333,12 +344,13 @@ class TextView:
         if len(self._failures) > limit:
             self._write(f"and {len(self._failures) - limit} more failures")
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
+        tasks = replace(event.tasks, skipped=event.tasks.skipped - self._unused_tasks)
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         self._write_event(
             event,
             (event.status.upper(), status),
             f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(event.targets)}; "
-            f"tasks {_format_counts(event.tasks, dry_run=self._dry_run)}; "
+            f"tasks {_format_counts(tasks, dry_run=self._dry_run)}; "
             f"{warnings}exit {event.exit_code}",
         )
 

@@ -8,8 +8,14 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
+from msgspec.structs import replace
+from textual.worker import Worker
+
+from preflight.engine.assessment_process import assess_in_child
+from preflight.engine.findings import Assessment
 from preflight.engine.status import TargetStatus
 from preflight.events import TaskSource
+from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import host_selector
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.task_source import open_editor
@@ -55,6 +61,8 @@ class Session:
         self._start_folder = Path.cwd()
         self._reloading = asyncio.Lock()
         self._validated: object = None
+        self._assessing: Worker[None] | None = None
+        self._is_assessment_stale = False
 
     @property
     def folder(self) -> Path:
@@ -148,15 +156,41 @@ class Session:
         async with self._reloading:
             versions = self.overview.source_version(), self.overview.status_version()
             if not (force or self.overview.lacks_results) and versions == self._versions:
+                is_unassessed = any(status.assessment is None for status in self.overview.targets)
+                if is_unassessed and self._assessing is None:
+                    self.assess()
                 return
             self._versions = versions
             if force:
                 self._validated = None
+            known = {status.host.name: status.assessment for status in self.overview.targets}
             self.overview = await asyncio.to_thread(
                 load_overview, self._start_folder, self.overview.playbooks
             )
-            self.totals = fleet.totals(self.overview.targets)
-            self.redraw()
+            self._show_assessments(known)  # until the new ones arrive, so that nothing flickers
+            self.assess()
+
+    def assess(self) -> None:
+        """Compare the targets with their playbooks in the background."""
+
+        async def update() -> None:
+            while self._is_assessment_stale:
+                self._is_assessment_stale = False
+                plugins = PluginSearch(beside=self.executable_folder)
+                self._show_assessments(await assess_in_child(self.folder, plugins))
+
+        # Restarting at every change would never finish during a run on a large fleet.
+        self._is_assessment_stale = bool(self.overview.exists and self.overview.targets)
+        if self._assessing is None or self._assessing.is_finished:
+            self._assessing = self.app.run_worker(update, group="assessment")
+
+    def _show_assessments(self, assessments: Mapping[str, Assessment | None]) -> None:
+        self.overview.targets = [
+            replace(status, assessment=assessments.get(status.host.name))
+            for status in self.overview.targets
+        ]
+        self.totals = fleet.totals(self.overview.targets)
+        self.redraw()
 
     def validate_playbooks(self) -> None:
         """Validate the playbooks in the background, unless the results are current."""

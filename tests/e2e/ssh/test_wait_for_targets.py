@@ -57,6 +57,7 @@ def test_waiting_can_be_cancelled(folder, closed_port, transport):
         run.send(signal.SIGINT)
         assert run.end().code == 130
     assert "refused by 127.0.0.1" in read_last_seen(folder)["late"].error
+    assert " down " in preflight(folder, "status", "late").out
 
 
 def test_rejected_login_is_not_waited_for(servers, folder):
@@ -68,6 +69,7 @@ def test_rejected_login_is_not_waited_for(servers, folder):
         True,
         False,
     )
+    assert " no login " in preflight(folder, "status", "late").out
 
 
 def test_facts_update_the_last_contact(folder, closed_port):

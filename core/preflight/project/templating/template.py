@@ -102,6 +102,7 @@ def required_vars(
         return frozenset()
 
 
+@lru_cache(maxsize=_CACHE_SIZE)
 def mentioned_vars(
     text: str, *, condition: bool = False, names: tuple[str, ...] = (), file: bool = False
 ) -> frozenset[tuple[str, ...]]:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import hmac
 import secrets
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from functools import cache
 from pathlib import Path
+from typing import cast
 
 import msgspec
 
@@ -42,6 +44,27 @@ def canonical_json(value: object) -> bytes:
         return msgspec.json.encode(value, order="sorted", enc_hook=str)
     except (TypeError, ValueError, OverflowError):  # such as mixed key types or lone surrogates
         return ascii(value).encode()
+
+
+def significant_fields(value: object, exempt: Collection[str]) -> object:
+    """Return a struct's fields, without defaults: a new field must not void stored digests."""
+    if isinstance(value, tuple):
+        return [significant_fields(member, exempt) for member in cast("tuple[object, ...]", value)]
+    if not isinstance(value, msgspec.Struct):
+        return value
+    names, defaults = value.__struct_fields__, _defaults(type(value))
+    pairs = ((name, getattr(value, name)) for name in names if name not in exempt)
+    return {
+        name: significant_fields(field, exempt) for name, field in pairs if field != defaults[name]
+    }
+
+
+@cache
+def _defaults(kind: type[msgspec.Struct]) -> dict[str, object]:
+    return {
+        field.name: field.default_factory() if callable(field.default_factory) else field.default
+        for field in msgspec.structs.fields(kind)
+    }
 
 
 def random_key() -> bytes:

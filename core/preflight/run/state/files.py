@@ -13,6 +13,7 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.events import Status
+from preflight.events.types import Basis
 from preflight.project.parsing.text_file import read_limited
 from preflight.run.state.digests import Digests
 from preflight.system.atomic import atomic_write, sync_directory
@@ -48,6 +49,7 @@ class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     at: str
     run_id: str = ""
     given: dict[str, str] = {}
+    basis: Basis | None = None
     partial: PartialApply | None = None
 
 

@@ -195,6 +195,7 @@ class StateRecorder:
                 at=event.ts,
                 run_id=event.run_id,
                 given=event.given,
+                basis=event.basis,
                 partial=self._partial_apply(event, progress),
             )
             self._unsaved[event.target] = None

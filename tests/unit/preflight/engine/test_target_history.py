@@ -2,6 +2,7 @@ import pytest
 
 from preflight.engine.status import fleet_status
 from preflight.events import (
+    Basis,
     Counts,
     ItemFinished,
     RunStarted,
@@ -41,55 +42,56 @@ def record(project, mode, *tasks, end="ok", year=2020, extra=(), format=2):
     return status(project)
 
 
+def findings(target):
+    """Return whether each task with evidence differs, and the reason to doubt it."""
+    evidence = target.history.read_ledger().evidence.values()
+    return {entry.key: (entry.differs, entry.doubt) for entry in evidence}
+
+
 @pytest.mark.parametrize(
     ("runs", "pending"),
     [
-        ([("check", OK, NOT_NEEDED)], 0),
-        ([("check", OK, FILTERED)], None),
-        ([("check", OK, OK), ("check", OK, FILTERED)], 0),
-        ([("check", OK), ("check", OK, FILTERED)], None),
-        ([("check", OK, OK), ("check", OK, FAILED)], None),
-        ([("check", OK, CHANGED), ("check", OK, FILTERED)], 1),
-        ([("check", OK, CHANGED), ("check", OK)], 0),
-        ([("check", CHANGED, CHANGED), ("apply", CHANGED, FAILED)], 1),
-        ([("check", OK, OK), ("apply", OK, NOT_AS_REVIEWED)], 1),
-        ([("apply", CHANGED, FAILED), ("apply", None, CHANGED)], 0),
+        ([("check", OK, NOT_NEEDED)], []),
+        ([("check", OK, CHANGED), ("check", OK, FILTERED)], ["1"]),
+        ([("check", OK, CHANGED), ("check", OK)], []),
+        ([("check", CHANGED, CHANGED), ("apply", CHANGED, FAILED)], ["1"]),
+        ([("check", OK, OK), ("apply", OK, NOT_AS_REVIEWED)], ["1"]),
     ],
 )
-def test_pending_is_zero_only_if_every_task_is_known_to_be_satisfied(tmp_path, runs, pending):
+def test_records_without_a_basis_yield_only_pending_tasks(tmp_path, runs, pending):
     for run in runs:
         record(tmp_path, *run)
     cached = status(tmp_path)
-    assert cached.pending == pending
+    assert findings(cached) == dict.fromkeys(pending, (True, None))
     (tmp_path / ".preflight/targets/history.json").write_text("{damaged")
     assert status(tmp_path) == cached
 
 
-def test_unreachable_and_partial_runs_do_not_make_a_finding_look_newer(tmp_path):
-    at = record(tmp_path, "check", OK, CHANGED).pending_at
-    record(tmp_path, "check", OK, FILTERED)
-    target = record(tmp_path, "check", FAILED, FILTERED, end="unreachable")
-    assert (target.pending, target.pending_at, target.last_result.status) == (1, at, "unreachable")
+def test_a_failure_keeps_a_task_pending_and_in_doubt(tmp_path):
+    basis = {"basis": Basis(task="t", login="l")}
+    record(tmp_path, "check", CHANGED | basis)
+    assert findings(record(tmp_path, "check", FAILED | basis)) == {"0": (True, "failed")}
 
 
-def test_a_killed_run_is_unfinished(tmp_path):
-    target = record(tmp_path, "apply", CHANGED, None, end="")
-    assert (target.last_result.status, target.pending, target.active_run) == (
-        "unfinished",
-        None,
-        "",
-    )
+def test_a_run_that_died_before_any_result_is_unfinished(tmp_path):
+    record(tmp_path, "apply", OK)
+    target = record(tmp_path, "apply", None, end="")
+    assert (target.last_result.status, target.active_run) == ("unfinished", "")
 
 
-def test_a_deleted_playbook_has_no_pending_changes(tmp_path):
-    record(tmp_path, "check", CHANGED)
-    (tmp_path / "site.yml").unlink()
-    assert status(tmp_path).history.drift == {}
+def test_a_growing_record_is_counted_once(tmp_path):
+    record(tmp_path, "apply", CHANGED, end="")
+    path = list_runs(tmp_path)[0].record
+    end = TargetFinished(target="a", status="ok", counts=Counts())
+    with path.open("ab") as file:
+        file.write(b'tus":"changed","target":"a","task":"1"}\n' + encode(end))
+    result = status(tmp_path).last_result
+    assert (result.status, result.changed) == ("ok", 2)
 
 
 def test_a_run_from_the_future_does_not_hide_later_ones(tmp_path):
     record(tmp_path, "check", OK, year=2999)
-    assert record(tmp_path, "check", CHANGED).pending == 1
+    assert record(tmp_path, "check", CHANGED).last_result.changed == 1
 
 
 def test_a_restart_is_due_until_a_task_finds_otherwise(tmp_path):

@@ -15,6 +15,7 @@ from preflight.events.history import (
     list_runs,
     new_run_id,
     prune,
+    record_order,
 )
 
 
@@ -32,6 +33,14 @@ def test_run_dated_in_the_future_sorts_as_oldest(tmp_path: Path) -> None:
     assert [run.run_id for run in list_runs(tmp_path)] == ["new", "old", "ahead"]
     prune(tmp_path, 1)
     assert [run.run_id for run in list_runs(tmp_path)] == ["new"]
+
+
+def test_order_survives_a_clock_correction(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for run_id, year in (("first", 2021), ("second", 2020), ("third", 2019)):
+        monkeypatch.setattr(time, "time_ns", lambda year=year: (year - 1970) * 32 * 10**15)
+        _run(tmp_path, run_id, at=f"{year}-01-01T00:00:00.000000Z")
+        record_order(tmp_path / ".preflight" / "runs" / run_id)
+    assert [run.run_id for run in list_runs(tmp_path)] == ["third", "second", "first"]
 
 
 def test_console_commands_are_pruned_separately(tmp_path: Path) -> None:

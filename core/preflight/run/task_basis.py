@@ -1,0 +1,134 @@
+"""Compute the basis of a task: everything on the controller that its result depends on.
+
+Nothing is rendered or decrypted, so ``status`` can compute it again without a target or a key.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from preflight.errors import PreflightError
+from preflight.events.types import Basis
+from preflight.interfaces.sources import folder_snapshot, hash_in_thread, hash_source
+from preflight.project.inventory.hosts import Host
+from preflight.project.nested import texts_in
+from preflight.project.parsing.text_file import decode, read_limited
+from preflight.project.playbook.used_vars import Text, texts_of, used_vars
+from preflight.run.state.digests import Digests, significant_fields
+from preflight.run.task_inputs import TaskInputs
+
+# Labels, and the keys that differ with the playbook that imports the task.
+_EXEMPT = frozenset(
+    {"key", "name", "id", "file", "line", "tags", "known", "depends_on", "on_change", "reads"}
+)
+_COMPUTED_SECRET = re.compile(r"""secret\((?!\s*['"][\w.-]+['"]\s*\))|secret:[\w.-]*\{""")
+_MAX_ITEMS = 1000  # of a loop, whose claims are recorded
+_TARGET = re.compile(r"\btarget\b")
+
+
+class BasisDigests:
+    """Computes the bases of one playbook's tasks.
+
+    ``secret_files`` holds the encrypted files by name, and ``custom_facts`` the project's commands.
+    """
+
+    def __init__(
+        self, digests: Digests, secret_files: Mapping[str, Path], custom_facts: Mapping[str, object]
+    ) -> None:
+        self._digests = digests
+        self._secret_files = secret_files
+        self._custom_facts = custom_facts
+        self._definitions: dict[str, tuple[str, list[Text]]] = {}
+
+    def definition(self, inputs: TaskInputs) -> str:
+        """Return the digest of a task as it is written, whatever its name and place."""
+        return self._definition(inputs)[0]
+
+    async def of(self, inputs: TaskInputs, host: Host, files: Mapping[str, Sequence[str]]) -> Basis:
+        """Return the basis of a task that reads ``files``, which are listed by param."""
+        definition, texts = self._definition(inputs)
+        texts = [*texts, *_templates(inputs, files)]
+        paths = [inputs.resolve(name) for _, names in sorted(files.items()) for name in names]
+        sources = [await self._content(path) for path in paths]
+        variables = await self._variables(inputs.scope.vars, texts, host)
+        login = host.transport, host.address, host.effective_port, host.username
+        return Basis(
+            task=definition,
+            login=self._digests.of_value(login),
+            variables=self._digests.of_value(variables) if variables else "",
+            sources=self._digests.of_value(sources) if sources else "",
+            files={param: list(names) for param, names in files.items()},
+        )
+
+    def claims(self, inputs: TaskInputs, basis: Basis) -> dict[str, str]:
+        """Map each aspect of an object that a task sets to its value, both as digests."""
+        found: dict[str, str] = {}
+        if (claims := inputs.module.claims) is None:
+            return found
+        digest = self._digests.of_value
+        with suppress(PreflightError):
+            for _, args, _ in islice(inputs.items(inputs.spec.params, inputs.scope), _MAX_ITEMS):
+                for claim in claims(args):
+                    is_read = claim.aspect == "content" and basis.files
+                    value = [claim.value, is_read and [basis.sources, basis.variables]]
+                    if not claim.partial:
+                        found[digest([claim.subject, claim.aspect])] = digest(value)
+        return found
+
+    def _definition(self, inputs: TaskInputs) -> tuple[str, list[Text]]:
+        spec, config = inputs.spec, inputs.module.config
+        if spec.key not in self._definitions:
+            fields = [significant_fields(spec, _EXEMPT), bool(spec.on_change), config]
+            texts = [*texts_of(replace(spec, name="")), *map(Text, texts_in(config))]
+            dynamic = [
+                text for text in texts if text.condition or re.search(r"\{\{|^secret:", text.text)
+            ]
+            self._definitions[spec.key] = self._digests.of_value(fields), dynamic
+        return self._definitions[spec.key]
+
+    async def _variables(
+        self, variables: Mapping[str, object], texts: Sequence[Text], host: Host
+    ) -> dict[str, object]:
+        """Return the values that ``texts`` may read. A secret is represented by its file."""
+        if not texts:
+            return {}
+        try:
+            used = used_vars(variables, texts)
+        except PreflightError:  # an invalid template, which fails the task only if it is used
+            used = variables
+        source = "\n".join([*(text.text for text in texts), *texts_in(used)])
+        values: dict[str, object] = {"vars": used}
+        if _TARGET.search(source):
+            values["groups"] = host.groups
+        if "facts" in source:
+            values["facts"] = self._custom_facts
+        if "secret" in source:
+            is_computed = _COMPUTED_SECRET.search(source) is not None
+            values["secrets"] = {
+                name: await hash_source(path)
+                for name, path in self._secret_files.items()
+                if is_computed or name in source
+            }
+        return values
+
+    async def _content(self, path: Path) -> str:
+        if path in self._digests.folders:
+            return self._digests.folders[path]
+        if os.path.isdir(path):  # noqa: ASYNC240  # one stat
+            return await hash_in_thread(folder_snapshot, path, self._digests.folders)
+        return await hash_source(path)
+
+
+def _templates(inputs: TaskInputs, files: Mapping[str, Sequence[str]]) -> Iterator[Text]:
+    for param in inputs.module.templates:
+        for path in map(inputs.resolve, files.get(param, ())):
+            with suppress(OSError, ValueError):
+                if path.is_file():
+                    yield Text(decode(read_limited(path)), inputs.spec.item_names, file=True)

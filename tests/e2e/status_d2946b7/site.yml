@@ -1,0 +1,3 @@
+tasks:
+  - name: Greeting
+    file: {dest: "{{ target.name }}.txt", content: hello}

@@ -1,0 +1,222 @@
+"""What ``status`` concludes from real runs and later edits."""
+
+import json
+import os
+import shutil
+import signal
+from pathlib import Path
+
+import pytest
+
+from preflight.engine.assessment_process import assess_in_child
+from preflight.engine.past_runs import project_runs
+from preflight.engine.status import fleet_status, pending_changes
+from preflight.plugins.discovery import PluginSearch
+from preflight.project.inventory.hosts import Host
+from tests.support.headless import PLUGINS, Command, run
+from tests.support.site import Site, sh
+
+CONFIG = {
+    "name": "Config",
+    "tags": ["config"],
+    "file": {"dest": "config", "content": "{{ vars.a }}"},
+}
+PAGE = {"name": "Page", "file": {"dest": "page", "content_template": "page.j2"}}
+RELOAD = {"name": "Reload", "on_change": ["Config"], **sh("true")}
+VARIABLES = {"a": "1", "b": "2", "unused": "3"}
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(CONFIG, PAGE, RELOAD, vars=VARIABLES)
+    site.write("page.j2", "{{ vars.b }}")
+    return site
+
+
+def status(site, name="here"):
+    (target,) = json.loads(run(site.folder, "status", name, "--output", "json").out)
+    return target
+
+
+def verdict(site, name="here"):
+    """Return the number of pending tasks, and the task keys of each reason."""
+    target = status(site, name)
+    return target["pending"], {gap["cause"]: [*gap["tasks"]] for gap in target["reasons"]}
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new", "expected"),
+    [
+        ("site.yml", '"a": "1"', '"a": "9"', (None, {"variables": ["config"]})),
+        ("site.yml", '"b": "2"', '"b": "9"', (None, {"variables": ["page"]})),
+        ("site.yml", '"dest": "page"', '"dest": "other"', (None, {"edited": ["page"]})),
+        ("site.yml", '"tasks"', '"tusks"', (None, {"invalid": []})),
+        ("page.j2", "}}", "}}!", (None, {"sources": ["page"]})),
+        ("preflight.yml", '"local"', '"ssh"', (None, {"address": ["config", "page"]})),
+        ("site.yml", '"unused": "3"', '"unused": "9"', (0, {})),
+        ("site.yml", '"Page"', '"Renamed"', (0, {})),
+    ],
+)
+def test_an_edit_voids_only_the_evidence_that_it_affects(site, file, old, new, expected):
+    site.apply()
+    site.edit(file, old, new)
+    assert verdict(site) == expected
+
+
+def test_exit_codes_for_unchecked_pending_and_in_order(site):
+    site.playbook(CONFIG, vars=VARIABLES, targets=["here"])
+    assert "here: site.yml: never checked" in site.run("status", "--exit-code", code=1)
+    site.run("check", "site.yml")
+    site.run("status", "--exit-code", code=4)
+    site.apply()
+    assert " none " in site.run("status", "--exit-code")
+
+
+def test_overrides_are_no_evidence_for_the_plain_playbook(site):
+    site.write("config", "9")
+    site.run("check", "site.yml")
+    site.run("check", "site.yml", "-e", "a=9")
+    assert verdict(site) == (3, {})
+    site.apply()
+    site.apply("-e", "a=9")
+    assert verdict(site) == (None, {"variables": ["config"]})
+
+
+def test_tags_add_up_but_leave_a_handler_due(site):
+    site.apply("--tags", "config")
+    assert verdict(site) == (1, {"unchecked": ["page"]})
+    site.apply("--skip-tags", "config")
+    assert verdict(site) == (0, {})
+
+
+def test_an_imported_task_counts_once(site):
+    site.write("all.yml", "import: [site.yml]\ntasks: []")
+    for playbook in ("all.yml", "site.yml"):
+        site.run("check", playbook)
+    assert verdict(site) == (3, {})
+    site.apply()
+    assert verdict(site) == (0, {})
+
+
+def test_a_renamed_playbook_is_followed_and_a_deleted_one_forgotten(site):
+    site.run("check", "site.yml")
+    (site.folder / "site.yml").rename(site.folder / "new.yml")
+    assert (verdict(site), [*status(site)["playbooks"]]) == ((3, {}), ["new.yml"])
+    (site.folder / "new.yml").unlink()
+    assert verdict(site) == (None, {})
+
+
+def test_a_playbook_that_undoes_another_is_noticed(site):
+    site.write("other.yml", "tasks: [{name: Undo, file: {dest: page, content: x}}]")
+    site.apply()
+    site.run("apply", "other.yml")
+    assert verdict(site) == (None, {"overwritten": ["page"]})
+
+
+@pytest.mark.slow
+def test_a_replaced_plugin_is_noticed_also_after_a_run_in_workers(site):
+    plugin = site.folder / "plugins/preflight-plugin-marker_file"
+    plugin.parent.mkdir()
+    shutil.copy(PLUGINS / plugin.name, plugin)
+    site.targets("here", "there")
+    site.playbook(
+        {
+            "name": "Mark",
+            "module": "marker_file",
+            "params": {"path": f"{site.folder}/{{{{ target.name }}}}", "content": "x"},
+        }
+    )
+    site.apply("--processes", "2")
+    assert verdict(site) == (0, {})
+    plugin.write_text(plugin.read_text() + "\n")
+    assert verdict(site) == (None, {"sources": ["mark"]})
+
+
+def test_a_command_without_a_guard_stays_pending(site):
+    site.playbook(sh("true"), sh("touch made", creates="made"))
+    site.apply()
+    assert verdict(site) == (1, {})
+
+
+def test_a_task_that_used_the_result_of_a_change_needs_a_check(site):
+    later = {"name": "Later", "when": "not made.changed", "file": {"dest": "x", "content": ""}}
+    site.playbook({"register": "made", **sh("touch made", creates="made")}, later)
+    site.apply()
+    assert verdict(site) == (None, {"unverified": ["later"]})
+
+
+@pytest.mark.slow
+def test_a_changed_secret_is_noticed_without_its_key(site):
+    site.run("secret", "identity", "generate", "--out", "key.txt")
+    site.write("pin", "1234")
+    site.run("secret", "encrypt", "pin", "--from-file", "pin", "--identity", "key.txt")
+    site.playbook({"name": "Pin", "file": {"dest": "out", "content": "secret:pin"}})
+    site.apply()
+    assert verdict(site) == (0, {})
+    site.write("pin", "5678")
+    site.run("secret", "encrypt", "pin", "--from-file", "pin")
+    (site.folder / "key.txt").unlink()
+    assert verdict(site) == (None, {"variables": ["pin"]})
+
+
+@pytest.mark.parametrize(
+    ("number", "cause"), [(signal.SIGKILL, "died"), (signal.SIGINT, "cancelled")]
+)
+def test_an_interrupted_apply_voids_the_earlier_one(site, number, cause):
+    script = "touch made; echo started; while [ -e hold ]; do sleep 0.05; done"
+    site.playbook({"name": "Install", **sh(script, creates="made")})
+    site.apply()
+    (site.folder / "made").unlink()
+    hold = site.write("hold", "")
+    with Command(site.folder, "apply", "site.yml") as command:
+        command.wait_for("task_output")
+        assert verdict(site) == (1, {"running": ["install"]})
+        os.kill(command.process.pid, number)
+        command.finish()
+        hold.unlink()
+    assert verdict(site) == (1, {cause: ["install"]})
+
+
+def test_a_missed_apply_outlasts_other_playbooks(site):
+    offline = {"name": "here", "address": "127.0.0.1", "port": 1, "password": "unused"}
+    site.write("preflight.yml", json.dumps({"inventory": {"hosts": [offline]}}))
+    site.apply(code=1)
+    assert status(site)["contact"] == "down"
+    site.targets("here")
+    site.write("other.yml", "tasks: [{file: {dest: other, content: x}}]")
+    site.run("apply", "other.yml")
+    assert verdict(site) == (None, {"missed": ["config", "page"]})
+
+
+def test_state_diff_sees_the_whole_task(site):
+    site.apply()
+    site.playbook(CONFIG | {"when": "vars.b == '2'"}, PAGE, RELOAD, vars=VARIABLES)
+    assert site.state_diff() == {"Config": ("changed", ["(task)"])}
+    site.edit("preflight.yml", '"local"', '"local", "address": "127.0.0.1"')
+    assert site.state_diff()["Page"] == ("changed", ["(address)"])
+
+
+async def test_the_console_gets_the_diffs_of_pending_tasks(site):
+    site.playbook(CONFIG, vars=VARIABLES)
+    site.write("config", "old")
+    site.run("check", "site.yml")
+    assessments = await assess_in_child(site.folder, PluginSearch(beside=site.folder))
+    (here,) = fleet_status(site.folder, [Host(name="here")], project_runs(site.folder), assessments)
+    ((task, (change,)),) = pending_changes(site.folder, here).items()
+    assert (task.name, change.before, change.after) == ("Config", "old", "1")
+
+
+def test_the_files_of_d2946b7_open(tmp_path):
+    shutil.copytree(Path(__file__).with_name("status_d2946b7"), tmp_path / "old")
+    (tmp_path / "old/stored").rename(tmp_path / "old/.preflight")
+    site = Site(tmp_path)
+    site.folder = tmp_path / "old"
+    assert status(site, "applied")["last_result"]["status"] == "ok"
+    assert verdict(site, "applied") == (None, {"unverified": ["greeting"]})
+    assert verdict(site, "drifted") == (1, {})
+    assert verdict(site, "off") == (None, {"missed": ["greeting"]})
+    assert "Greeting" in site.run("state", "show", "applied")
+    site.apply("-t", "applied,drifted")
+    assert verdict(site, "applied") == verdict(site, "drifted") == (0, {})
+    assert verdict(site, "off") == (None, {"missed": ["greeting"]})
