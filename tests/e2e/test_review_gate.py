@@ -76,7 +76,7 @@ def test_item_that_is_checked_again_may_change_the_paths_that_were_shown(site):
     for name in ("first/a", "second/a", "second/b", "second/extra"):
         site.write(name, "")
     site.write("out/old", "")
-    sync = {"src": "{{ item }}", "dest": f"{site.folder}/out", "delete": True}
+    sync = {"src": "{{ item }}", "dest": f"{site.folder}/out", "delete": "{{ item == 'first' }}"}
     site.playbook({"for_each": ["second", "first"], "sync": sync})
     save(site)
     apply(site)

@@ -26,6 +26,7 @@ _CONTROLLER_ONLY = (
     "aiohappyeyeballs",
     "asyncssh",
     "bcrypt",
+    "cryptography",
     "packaging",
     "pillow",
     "pywinrm",

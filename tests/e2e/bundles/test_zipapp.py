@@ -93,6 +93,7 @@ def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
         "aiohappyeyeballs",
         "asyncssh",
         "bcrypt",
+        "cryptography",
         "packaging",
         "pillow",
         "pywinrm",

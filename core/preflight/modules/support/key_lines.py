@@ -101,21 +101,13 @@ class KeyLine(NamedTuple):
             position = option.end()
 
     def _check_key(self) -> None:
-        # deferred: slow to import
-        from cryptography.exceptions import UnsupportedAlgorithm
-        from cryptography.hazmat.primitives.serialization import load_ssh_public_key
-
         if "-cert-" in self.type:
             raise ValueError("is a certificate: list its authority's key, with cert-authority")
         if not _TYPES.fullmatch(self.type):
             raise ValueError("has a key type that OpenSSH does not support: use ed25519")
-        try:
-            if base64.b64encode(base64.b64decode(self.data)).decode() != self.data:
-                raise ValueError(self.data)
-            if self.type != "ssh-dss":
-                load_ssh_public_key(self.fields[0] + b" " + base64.b64encode(_encode(self.fields)))
-        except (ValueError, NotImplementedError, UnsupportedAlgorithm):
-            raise ValueError("has a damaged key: copy it again from the .pub file") from None
+        is_canonical = base64.b64encode(base64.b64decode(self.data)).decode() == self.data
+        if not is_canonical or (self.type != "ssh-dss" and _is_damaged(self.fields)):
+            raise ValueError("has a damaged key: copy it again from the .pub file")
         bits = int.from_bytes(self.fields[-1]).bit_length()
         if self.type == "ssh-rsa" and bits not in _RSA_BITS:
             raise ValueError(f"has an RSA key of {bits} bits, which sshd rejects: use ed25519")
@@ -145,6 +137,19 @@ def parse_key_line(line: str) -> KeyLine | None:
     numbers = map(_shortest_number, fields[1:]) if name == b"ssh-rsa" else fields[1:]
     options, comment = match["options"] or "", match["comment"] or ""
     return KeyLine(text, options, match["data"], comment, (name, *numbers))
+
+
+def _is_damaged(fields: tuple[bytes, ...]) -> bool:
+    try:  # deferred: slow to import
+        from cryptography.exceptions import UnsupportedAlgorithm
+        from cryptography.hazmat.primitives.serialization import load_ssh_public_key
+    except ImportError:  # a bundle's engine lacks it; staging has checked the playbook's keys
+        return False
+    try:
+        load_ssh_public_key(fields[0] + b" " + base64.b64encode(_encode(fields)))
+    except (ValueError, NotImplementedError, UnsupportedAlgorithm):
+        return True
+    return False
 
 
 def _algorithm(name: bytes) -> bytes:
