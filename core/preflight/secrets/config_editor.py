@@ -10,7 +10,7 @@ import copy
 import json
 import re
 from collections.abc import Sequence
-from typing import cast
+from typing import NamedTuple, cast
 
 import yaml
 
@@ -34,14 +34,37 @@ def set_value(file: str, text: str, path: Sequence[str], value: object) -> str:
     expected = _with_value(data, path, value)
     if data == expected:
         return text
-    changed = _Document(text).put(path, value)
+    by_hand = f"set {'.'.join(path)} to {_flow(value)}"
+    return _verified(file, _Document(text).put(path, value), expected, by_hand)
+
+
+def append_entry(file: str, text: str, path: Sequence[str], entry: dict[str, object]) -> str:
+    """Like :func:`set_value`, but append a mapping to a list, in the style of its last entry."""
+    data = existing = parse_source(file, text).data
+    for step in path:
+        existing = cast("dict[str, object]", existing).get(step) if existing else None
+    expected = _with_value(data, path, [*cast("list[object]", existing or []), entry])
+    changed = _Document(text).put(path, _NewEntry(entry))
+    return _verified(file, changed, expected, f"add {_flow(entry)} to {'.'.join(path)}")
+
+
+def _verified(file: str, changed: str | None, expected: object, by_hand: str) -> str:
     try:
         if changed is not None and parse_source(file, changed).data == expected:
             return changed
     except ConfigError:
         pass
-    message = f"cannot be edited automatically: set {'.'.join(path)} to {_flow(value)} there"
-    raise ConfigError([Problem(message, file=file)])
+    raise ConfigError([Problem(f"cannot be edited automatically: {by_hand} there", file=file)])
+
+
+class _NewEntry(NamedTuple):
+    """A mapping to append to a list."""
+
+    fields: dict[str, object]
+
+    def lines(self) -> list[str]:
+        first, *rest = (f"{_scalar(key)}: {_flow(item)}" for key, item in self.fields.items())
+        return [f"- {first}", *(f"  {line}" for line in rest)]
 
 
 def _with_value(data: object, path: Sequence[str], value: object) -> object:
@@ -80,6 +103,8 @@ class _Document:
             if _is_null(inner):
                 return self._replace_null(node, key, inner, rest, value)
             node = inner
+        if isinstance(node, yaml.SequenceNode) and isinstance(value, _NewEntry):
+            return self._append(node, value)
         if isinstance(node, yaml.SequenceNode) and isinstance(value, list):
             return self._change_list(node, cast("list[str]", value))
         return self._replace(node, value) if isinstance(node, yaml.ScalarNode) else None
@@ -121,6 +146,16 @@ class _Document:
     def _replace(self, node: yaml.ScalarNode, value: object) -> str:
         start = self._offset(node.start_mark)
         return self._splice(start, self._offset(node.end_mark) - start, _flow(value))
+
+    def _append(self, node: yaml.SequenceNode, entry: _NewEntry) -> str:
+        last = cast("yaml.CollectionNode | None", node.value[-1] if node.value else None)
+        if last is None or node.flow_style:
+            return self._add_inline(node, last, _flow(entry.fields))
+        indent, end = node.start_mark.column, self._end_of_block(node)
+        while self._text[end : self._next_line(end)].startswith(" " * (indent + 1)):
+            end = self._next_line(end)  # a comment that belongs to the last entry
+        lines = [f"- {_flow(entry.fields)}"] if last.flow_style else entry.lines()
+        return self._insert(end, lines, indent)
 
     def _change_list(self, node: yaml.SequenceNode, values: list[str]) -> str:
         """Remove the entries missing from ``values``, and append the new ones."""
@@ -175,6 +210,8 @@ def _is_null(node: yaml.Node) -> bool:
 def _block(path: Sequence[str], value: object) -> list[str]:
     """Format nested keys in block style, with the value in flow style."""
     lines = [f"{'  ' * depth}{_scalar(step)}:" for depth, step in enumerate(path)]
+    if isinstance(value, _NewEntry):
+        return lines + ["  " * len(path) + line for line in value.lines()]
     lines[-1] += f" {_flow(value)}"
     return lines
 
@@ -187,6 +224,10 @@ def _nested(path: Sequence[str], value: object) -> object:
 
 def _flow(value: object) -> str:
     """Format a value in flow style."""
+    if isinstance(value, _NewEntry):
+        return _flow([value.fields])
+    if isinstance(value, int):
+        return json.dumps(value)
     if isinstance(value, dict):
         pairs = cast("dict[str, object]", value).items()
         return "{" + ", ".join(f"{_scalar(key)}: {_flow(item)}" for key, item in pairs) + "}"

@@ -33,13 +33,16 @@ _FOLDER = "secrets"
 
 
 class SecretStore:
-    """The secrets of the project that contains ``start``. Raises :class:`ConfigError`."""
+    """The secrets of the project that contains ``start``. Raises :class:`ConfigError`.
 
-    def __init__(self, start: Path, ask: Ask) -> None:
+    ``identity`` overrides the project's. By default it is taken out of the environment.
+    """
+
+    def __init__(self, start: Path, ask: Ask, identity: str | None = None) -> None:
         project = find_project(start)
         self.folder = project.folder
         self._ask = ask
-        self._environment_identity = pop_identity_variable()
+        self._environment_identity = pop_identity_variable() if identity is None else identity
         self.vault = self._vault(project.secrets)
 
     def _vault(self, config: SecretsConfig) -> Vault:
@@ -79,7 +82,7 @@ class SecretStore:
                 _check_not_empty(name, data)
             file = entry.file if entry is not None else self._unused_file(name)
             path = resolve_path(self.folder, file)
-            _replace(path, encrypt(data, new_recipients))
+            replace_file(path, encrypt(data, new_recipients))
             changes: dict[tuple[str, ...], object] = {("recipients",): new_recipients}
             if config.identity:
                 changes = {("identity",): config.identity, **changes}
@@ -103,14 +106,14 @@ class SecretStore:
                 entries.get(name) == self.vault.entries[name]
                 and self._current_value(name) == original
             ):
-                _replace(self.vault.path(name), encrypted)
+                replace_file(self.vault.path(name), encrypted)
                 return name
             number = 2
             while f"{name}-{number}" in entries:
                 number += 1
             new_name = f"{name}-{number}"
             file = self._unused_file(new_name)
-            _replace(self.folder / file, encrypted)
+            replace_file(self.folder / file, encrypted)
             self._update_config({("entries", new_name): {"file": file}})
             return new_name
 
@@ -157,10 +160,10 @@ class SecretStore:
             if identity:  # the old key must work until preflight.yml names the new one
                 both = [*new_recipients, *public_keys(old_keys, self.vault.keys_text)]
                 for name, data in _encrypt_readable(plaintexts, both, self.vault).items():
-                    _replace(self.vault.path(name), data)
+                    replace_file(self.vault.path(name), data)
                 self._update_config({("identity",): identity, ("recipients",): new_recipients})
             for name, data in encrypted.items():
-                _replace(self.vault.path(name), data)
+                replace_file(self.vault.path(name), data)
             if not identity:
                 self._update_config({("recipients",): new_recipients})
         return selected
@@ -190,7 +193,7 @@ class SecretStore:
         for keys, value in changes.items():
             changed = set_value(str(path), changed, ("secrets", *keys), value)
         if changed != text:
-            _replace(path, encode_as(raw, changed), mode=0o644)
+            replace_file(path, encode_as(raw, changed), mode=0o644)
 
     @contextlib.contextmanager
     def _locked(self) -> Generator[SecretsConfig]:
@@ -225,7 +228,7 @@ def _encrypt_readable(
     return encrypted
 
 
-def _replace(path: Path, data: bytes, *, mode: int = 0o600) -> None:
+def replace_file(path: Path, data: bytes, *, mode: int = 0o600) -> None:
     """Replace a file atomically, keeping its permissions. Raises ``OSError``."""
     destination = Path(os.path.realpath(path))
     destination.parent.mkdir(parents=True, exist_ok=True)

@@ -67,7 +67,7 @@ class Jobs:
             return ChildExit(EXIT_USAGE, f"cannot start the command: {exc}")
         try:
             while question := await asyncio.to_thread(child.next_question):
-                child.answer(await self._ask_secret(question))
+                child.answer(await self.ask_secret(question))
         except asyncio.CancelledError:
             child.interrupt()
             raise
@@ -83,7 +83,8 @@ class Jobs:
         for question in [prompt for prompt in self.answers if prompt.startswith(prefix)]:
             del self.answers[question]
 
-    async def _ask_secret(self, question: str) -> str | None:
+    async def ask_secret(self, question: str) -> str | None:
+        """Return the remembered answer, or prompt for it. Return ``None`` after Escape."""
         if question not in self.answers:
             label = abbreviate([plain(question).rstrip(": ")], self._app.size.width - 20)[0]
             prompt = Prompt(label, "esc cancels", password=True)

@@ -35,6 +35,7 @@ class TargetsScreen(HomeScreen):
         "run.filter": "filter",
         "run.mark": "mark",
         "home.last_run": "last run",
+        "home.add": "add",
         "home.wake": "wake",
         "home.sort": "sort",
         "home.edit": "edit",
@@ -105,7 +106,7 @@ class TargetsScreen(HomeScreen):
             self.detail.frame(_title(status))
             self.detail.show(fleet.summary_lines(status, self.home.now()))
             return
-        message = f"The inventory has no hosts. {self.key('home.edit')} opens {CONFIG_NAME}."
+        message = f"The inventory has no hosts. {self.key('home.add')} adds a machine."
         if self.home.overview.targets:
             message = f"No target matches. {self.key('nav.back')} clears the filter."
         self.detail.frame("")
@@ -150,6 +151,12 @@ class TargetsScreen(HomeScreen):
     async def action_edit(self) -> None:
         """Edit the inventory."""
         await self.home.edit(self.home.folder / CONFIG_NAME)
+
+    def action_add_machine(self) -> None:
+        """Ask for a machine's address and login, test them, and add it to the inventory."""
+        from preflight_tui.console.home.add_machine import add_machine  # slow import
+
+        add_machine(self.home)
 
     def action_contact(self) -> None:
         """Refresh the reachability and facts of the chosen targets."""

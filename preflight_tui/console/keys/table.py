@@ -156,6 +156,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.refresh", "r", "contact", "refresh reachability and facts", "targets"),
     Key("home.screens", "v", "screens", "show what the targets display", "targets"),
     Key("home.wake", "W", "wake", "send Wake-on-LAN (asks)", "targets"),
+    Key("home.add", "n", "add_machine", "add a machine", "targets"),
     Key("home.find", "slash", "filter_targets", "filter by name or state", "targets"),
     Key("home.sort", "s", "sort", "sort: inventory order, worst first", "targets"),
     Key("home.edit", "e,E", "edit", "open the file in $EDITOR", "targets playbooks broken"),

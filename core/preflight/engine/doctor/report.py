@@ -42,7 +42,7 @@ class Report:
         self.results: list[StepResult] = []
         self.windows = host.transport == "winrm"  # known for other transports once connected
         self.secrets = Secrets(host_secrets(host))
-        self._on_result = on_result
+        self.on_result = on_result
 
     @property
     def passed(self) -> bool:
@@ -56,8 +56,8 @@ class Report:
             remedy = remedy_for(step, self.host.transport, windows=self.windows)
         detail = self.secrets.mask(detail)
         self.results.append(StepResult(step, status, round(elapsed_s * 1000), detail, remedy))
-        if self._on_result is not None:
-            self._on_result(self.results[-1])
+        if self.on_result is not None:
+            self.on_result(self.results[-1])
 
     async def run(self, step: str, work: Awaitable[str], limit_s: float | None) -> bool:
         """Time a step, record the detail that it returns or its error, and return its success."""

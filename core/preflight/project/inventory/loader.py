@@ -79,10 +79,11 @@ def find_project(start: Path) -> Project:
             raise ConfigError([Problem(message, file=str(variant))])
         return Project(folder=folder)
     with pause_collector():
-        return _read_project(folder, read_source(path))
+        return read_project(folder, read_source(path))
 
 
-def _read_project(folder: Path, source: Source) -> Project:
+def read_project(folder: Path, source: Source) -> Project:
+    """Load a project from its parsed ``preflight.yml``. Raises :class:`ConfigError`."""
     config = _read_config(source)
     inventory = read_inventory(folder, source, config.inventory or RawInventory())
     return Project(

@@ -58,6 +58,7 @@ class KnownHosts:
     """A list of ``known_hosts`` files. New keys go into the first, under a hash if ``hashed``."""
 
     def __init__(self, *paths: Path, hashed: bool = False) -> None:
+        self.paths = paths
         self.path = paths[0]
         self._hashed = hashed
         self._files = [_shared_file(path) for path in paths]
@@ -91,10 +92,11 @@ class KnownHosts:
                 "intercepted. If the machine was reinstalled, remove that line"
             )
         if policy == "strict":
-            return _reject(
+            problem = (
                 f"the host key of {name} is unknown and host_key_policy is strict: verify the "
                 f"fingerprint {_describe(key)}, then add the key to {self.path}"
             )
+            return HostKeyResult(accepted=False, problem=problem, is_new=True)
         try:
             self._files[0].append(name, key, hashed=self._hashed)
         except OSError as exc:

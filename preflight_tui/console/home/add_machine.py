@@ -1,0 +1,217 @@
+"""The dialogs that add a machine: its login, its host key, a diagnosis, and the new entry."""
+
+from __future__ import annotations
+
+import asyncio
+import importlib
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from msgspec import structs
+
+from preflight.engine import new_machine
+from preflight.engine.doctor.diagnosis import diagnose
+from preflight.engine.doctor.report import Report, StepResult
+from preflight.engine.new_machine import NewMachine
+from preflight.errors import ConfigError, PreflightError, TargetUnreachable
+from preflight.project.inventory.hosts import Host
+from preflight.project.root import CONFIG_NAME
+from preflight.system.paths import expand_user
+from preflight_tui.console.home.session import Session
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.form import Field, Form
+from preflight_tui.views.parts import Parts, label
+from preflight_tui.views.sanitize import one_line, plain
+
+_FIELDS = (
+    Field("address", "Address", "lobby.example.org, or 192.0.2.10:2222"),
+    Field("name", "Name", "the address, without its domain"),
+    Field("connection", "Connection", "ssh, winrm or winrm-https"),
+    Field("username", "User", "as in ~/.ssh/config, or your own name"),
+    Field("password", "Password", "none; or secret:NAME for a stored one", is_secret=True),
+    Field("private_key", "Key file", "your SSH agent and the keys in ~/.ssh"),
+    Field("groups", "Groups", "none; or names, separated by commas"),
+)
+_NEW_IDENTITY = "~/.config/preflight/key.txt"
+_EDIT = Answer("e", "Change the details")
+_CANCEL = "Cancel"
+
+
+class WideChoiceDialog(ChoiceDialog):
+    """Has room for a whole fingerprint, and keeps its answers visible below a long text."""
+
+    DEFAULT_CSS = """
+    WideChoiceDialog #box { width: 76; }
+    WideChoiceDialog #question { max-height: 65vh; }
+    """
+
+
+class _Interrupted(Exception):  # not an error
+    """The operator returned to the form, or with ``for_good`` gave up."""
+
+    def __init__(self, *, for_good: bool) -> None:
+        self.for_good = for_good
+
+
+def add_machine(home: Session) -> None:
+    """Start the dialogs."""
+    home.jobs.start("add", "adding a machine", _Dialogs(home).run)
+
+
+class _Dialogs:
+    def __init__(self, home: Session) -> None:
+        self._home, self._app = home, home.app
+        self._loop = asyncio.get_running_loop()
+
+    async def run(self) -> None:
+        machine = NewMachine(connection="")
+        while True:
+            values = structs.asdict(machine)
+            form = Form("Add machine", _FIELDS, values, self._problem_of, submit="Connect")
+            if not (values := await self._app.push_screen_wait(form)):
+                return
+            machine = NewMachine(**values)
+            try:
+                return await self._test_and_add(machine)
+            except _Interrupted as exc:
+                if exc.for_good:
+                    return
+            except (PreflightError, OSError) as exc:
+                lines: list[Parts] = [[(one_line(str(exc)), "error")]]
+                dialog = WideChoiceDialog("Not added", lines, _EDIT, decline=_CANCEL)
+                if await self._app.push_screen_wait(dialog) != _EDIT:
+                    return
+
+    def _problem_of(self, values: dict[str, str]) -> str:
+        try:
+            new_machine.preview(self._home.folder, NewMachine(**values))
+        except (ConfigError, OSError) as exc:
+            return str(exc)
+        return ""
+
+    async def _choose(self, title: str, lines: list[Parts], *answers: Answer) -> Answer:
+        dialog = WideChoiceDialog(title, lines, *answers, decline=_CANCEL)
+        answer = await self._app.push_screen_wait(dialog)
+        if answer == _EDIT or answer not in answers:
+            raise _Interrupted(for_good=answer != _EDIT)
+        return answer
+
+    def _ask(self, question: str) -> str:
+        """Prompt for a passphrase, from another thread."""
+        prompt = asyncio.run_coroutine_threadsafe(self._home.jobs.ask_secret(question), self._loop)
+        answer = prompt.result()
+        self._home.jobs.answers.pop(question, None)  # it may be mistyped, and asked for again
+        if answer is None:
+            raise _Interrupted(for_good=False)
+        return answer
+
+    async def _test_and_add(self, machine: NewMachine) -> None:
+        folder = self._home.folder
+        host = await asyncio.to_thread(new_machine.with_credentials, folder, machine, self._ask)
+        report = Report(host)
+        if host.transport != "ssh" or await self._verify_host_keys(report):
+            await self._diagnose(report)
+        await self._confirm_and_add(machine, host, report)
+
+    async def _verify_host_keys(self, report: Report) -> bool:
+        """Have each unknown key on the way to the host confirmed. Return whether all are known."""
+        await asyncio.to_thread(importlib.import_module, "preflight.targets.ssh.first_contact")
+        from preflight.targets.ssh.first_contact import offered_key  # slow, hence the thread
+
+        while True:
+            try:
+                offered = await offered_key(report.host)
+            except TargetUnreachable as exc:
+                report.add("connection", "failed", exc.message)
+                return False
+            if offered is None:
+                return True
+            algorithm, fingerprint = offered.key.get_algorithm(), offered.key.get_fingerprint()
+            if offered.is_known:
+                report.add("notice", "ok", f"host key {fingerprint}")
+                return True
+            server, file = str(offered.endpoint), offered.endpoint.known_hosts.path
+            lines = host_key_lines(server, algorithm, fingerprint, file)
+            await self._choose("New host key", lines, Answer("y", "Trust this key"), _EDIT)
+            offered.trust()
+
+    async def _diagnose(self, report: Report) -> None:
+        """Run ``doctor`` behind a dialog that shows its progress and can stop it."""
+        title = f"Testing {plain(report.host.name)}"
+        dialog = WideChoiceDialog(
+            title,
+            lambda: [*report_lines(report.results), [("◔ running doctor…", "checking")]],
+            decline="Stop",
+        )
+        report.on_result = lambda _result: dialog.show(None)
+        diagnosis = asyncio.create_task(diagnose(report))
+        try:
+            await self._app.push_screen(dialog, lambda _answer: diagnosis.cancel())
+            await asyncio.wait([diagnosis])
+        finally:
+            diagnosis.cancel()
+        if diagnosis.cancelled():
+            raise _Interrupted(for_good=False)
+        while dialog in self._app.screen_stack:  # the help may be open above it
+            await self._app.pop_screen()
+        diagnosis.result()
+
+    async def _confirm_and_add(self, machine: NewMachine, host: Host, report: Report) -> None:
+        home, name = self._home, plain(host.name)
+        project, lines = home.overview.project, report_lines(report.results)
+        add = Answer("a", f"Add {name} to {CONFIG_NAME}" if report.passed else "Add it anyway")
+        answers = [add, _EDIT] if report.passed else [_EDIT, add]
+        needs_key = machine.has_plain_password and not new_machine.can_encrypt(project)
+        if machine.has_plain_password:
+            answers.append(Answer("w", "Add it without the password"))
+            secret = new_machine.secret_name(project, host)
+            key = f", with the key in {_NEW_IDENTITY}" if needs_key else ""
+            lines += [[], [(f"The password is encrypted as the secret {secret}{key}.", "")]]
+        if not project.has_inventory:
+            lines += [[], [("Playbooks then run on it instead of on this machine.", "warning")]]
+        title = f"{name} is ready" if report.passed else f"{name} failed the test"
+        if await self._choose(title, lines, *answers) != add:
+            machine, needs_key = structs.replace(machine, password=""), False
+        if needs_key and not os.path.exists(expand_user(_NEW_IDENTITY)):
+            command = ["secret", "identity", "generate", "--out", _NEW_IDENTITY]
+            if (result := await home.jobs.run_command(command)).code:
+                raise ConfigError(result.output)
+            self._app.notify(f"Created {_NEW_IDENTITY}. Keep a copy: secrets need it.")
+        identity = _NEW_IDENTITY if needs_key else ""
+        await asyncio.to_thread(new_machine.add, home.folder, machine, self._ask, identity=identity)
+        await home.reload()
+        home.choices.query = ""
+        home.go("targets", host.name)
+        self._app.notify(f"Added {name} to {CONFIG_NAME}.")
+
+
+def host_key_lines(server: str, algorithm: str, fingerprint: str, file: Path) -> list[Parts]:
+    """Return the question whether to trust a host key."""
+    kind = next((name for name in ("ed25519", "ecdsa") if name in algorithm), "rsa")
+    public = f"/etc/ssh/ssh_host_{kind}_key.pub"
+    return [
+        [(plain(server), "bold"), (f" identifies itself with this {plain(algorithm)} key:", "")],
+        [],
+        [(f"  {fingerprint}", "accent")],
+        [],
+        [("To be sure that it is your machine, compare with what it prints for", "")],
+        [(f"  ssh-keygen -lf {public}", "in")],
+        [("On Windows, the file is in C:\\ProgramData\\ssh.", "muted")],
+        [],
+        label("stored in", [(plain(str(file)), "")]),
+    ]
+
+
+def report_lines(results: Sequence[StepResult]) -> list[Parts]:
+    """Return the problems with their remedies, then the passed steps and what they found."""
+    lines: list[Parts] = []
+    for status, symbol, style in (("failed", "✗", "error"), ("warning", "!", "warning")):
+        for result in (result for result in results if result.status == status):
+            lines.append([(f"{symbol} {result.step}: ", style), (one_line(result.detail), "")])
+            lines += [[(one_line(result.remedy), "muted")]] if result.remedy else []
+    passed = [result for result in results if result.status == "ok"]
+    if steps := dict.fromkeys(result.step for result in passed if result.step != "notice"):
+        lines.append([("✓ ", "ok"), (", ".join(steps), "")])
+    found = [result.detail for result in passed if result.step in ("shell", "notice")]
+    return lines + [[(f"  {one_line(detail)}", "muted")] for detail in found]

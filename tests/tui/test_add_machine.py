@@ -1,0 +1,111 @@
+"""Adding a machine from the console, against OpenSSH."""
+
+from __future__ import annotations
+
+import subprocess
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
+from textual.widgets import Input
+
+from preflight.engine.queries import resolve_hosts
+from preflight.project.inventory.loader import find_project
+from preflight_tui.console.app import ConsoleApp
+from tests.support.doctor import short_pause as short_pause
+from tests.support.ssh_fixtures import servers as servers
+from tests.support.sshd import PASSWORD, new_key
+from tests.tui.harness import open_app
+
+pytestmark = pytest.mark.slow
+
+CONFIG = (
+    "# the museum\ninventory:\n  hosts:\n    - name: here  # the desk\n      transport: local\n"
+)
+
+
+@pytest.fixture
+def known_hosts(tmp_path, monkeypatch) -> Path:
+    """Enter a project, with a home folder of its own."""
+    for name in ("home", "project"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "project/preflight.yml").write_text(CONFIG)
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.chdir(tmp_path / "project")
+    return tmp_path / "home/.ssh/known_hosts"
+
+
+@asynccontextmanager
+async def submitted(server, **fields):
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("n")
+        await ui.sees("Add machine")
+        values = {"address": f"127.0.0.1:{server.port}", "name": "lobby", **fields}
+        for name, value in values.items():
+            ui.app.screen.query_one(f"#{name}", Input).value = value
+        await ui.click("Connect")
+        yield ui
+
+
+def fingerprint(server, folder: Path) -> str:
+    server.host_key.write_public_key(folder / "host.pub")
+    return subprocess.check_output(["ssh-keygen", "-lf", folder / "host.pub"], text=True).split()[1]
+
+
+async def test_a_machine_is_verified_tested_and_added(servers, known_hosts, tmp_path):
+    server = servers.get()
+    async with submitted(server, username=server.me, private_key=str(server.key_file)) as ui:
+        await ui.sees("New host key", fingerprint(server, tmp_path))
+        assert not known_hosts.exists()
+        await ui.press("y")
+        await ui.sees("lobby is ready", "login")
+        assert Path("preflight.yml").read_text() == CONFIG
+        await ui.press("y")
+        await ui.sees("Added lobby", "Targets (2)")
+        assert ui.app.screen.selected == "lobby"
+    assert Path("preflight.yml").read_text().startswith(f"{CONFIG}    - name: lobby\n")
+    assert find_project(Path.cwd()).hosts[1].port == server.port
+    subprocess.run(
+        ["ssh-keygen", "-F", f"[127.0.0.1]:{server.port}", "-f", known_hosts], check=True
+    )
+
+
+async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts):
+    async with submitted(servers.get()) as ui:
+        await ui.sees("New host key")
+        await ui.press("escape")
+        await ui.until(lambda: not ui.app.jobs.activities)
+    assert not known_hosts.exists()
+    assert Path("preflight.yml").read_text() == CONFIG
+
+
+async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_path):
+    server = servers.get()
+    other = new_key(tmp_path / "other").export_public_key().decode()
+    known_hosts.parent.mkdir()
+    known_hosts.write_text(f"[127.0.0.1]:{server.port} {other}")
+    async with submitted(server) as ui:
+        await ui.sees("lobby failed the test", "has changed")
+        await ui.press("y")
+        await ui.sees("Add machine", f"127.0.0.1:{server.port}")
+    assert known_hosts.read_text() == f"[127.0.0.1]:{server.port} {other}"
+
+
+@pytest.mark.parametrize(("key", "stored"), [("a", PASSWORD), ("w", "")])
+async def test_a_password_is_never_stored_as_plain_text(
+    servers, known_hosts, tmp_path, key, stored
+):
+    async with submitted(servers.isolated(), username="asks", password=PASSWORD) as ui:
+        await ui.sees("New host key")
+        await ui.press("y")
+        await ui.sees("lobby is ready", "lobby-password")
+        await ui.press(key)
+        await ui.sees("Added lobby")
+    assert resolve_hosts(find_project(Path.cwd()), ["lobby"])[0].password == stored
+    files = [path for path in tmp_path.rglob("*") if path.is_file()]
+    assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
+
+
+async def test_the_form_explains_what_is_wrong(servers, known_hosts):
+    async with submitted(servers.get(), name="here") as ui:
+        await ui.sees("Add machine", "already has a host named here")
