@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import importlib
-import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -173,7 +172,7 @@ class _Dialogs:
         title = f"{name} is ready" if report.passed else f"{name} failed the test"
         if await self._choose(title, lines, *answers) != add:
             machine, needs_key = structs.replace(machine, password=""), False
-        if needs_key and not os.path.exists(expand_user(_NEW_IDENTITY)):
+        if needs_key and not expand_user(_NEW_IDENTITY).exists():
             command = ["secret", "identity", "generate", "--out", _NEW_IDENTITY]
             if (result := await home.jobs.run_command(command)).code:
                 raise ConfigError(result.output)
