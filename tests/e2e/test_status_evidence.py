@@ -187,6 +187,15 @@ def test_a_missed_apply_outlasts_other_playbooks(site):
     site.write("other.yml", "tasks: [{file: {dest: other, content: x}}]")
     site.run("apply", "other.yml")
     assert verdict(site) == (None, {"missed": ["config", "page"]})
+    (site.folder / "site.yml").rename(site.folder / "new.yml")
+    assert verdict(site) == (None, {"unchecked": ["config", "page"]})
+
+
+def test_targets_decide_whom_a_broken_playbook_concerns(site):
+    site.targets("here", "there")
+    site.run("check", "site.yml")
+    site.playbook(CONFIG, vars=VARIABLES, targets=["here", "typo"])
+    assert (verdict(site), verdict(site, "there")) == ((None, {"invalid": []}), (None, {}))
 
 
 def test_state_diff_sees_the_whole_task(site):

@@ -25,6 +25,7 @@ def assert_checks_agree(fleet, targets):
         ]
         for playbook in {*named, *used, *targets[name]["playbooks"]}:
             checks.setdefault(playbook, []).append(name)
+    print(f"{len(in_order)} of {len(targets)} in order after: {fleet.log[-1]}")
     records, copy = fleet.folder / ".preflight", fleet.folder / ".before"
     if checks:
         shutil.copytree(records, copy, ignore=shutil.ignore_patterns("*.sock"))

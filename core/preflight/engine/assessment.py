@@ -29,7 +29,7 @@ from preflight.events import Basis
 from preflight.events.history import runs_folder
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
-from preflight.project.inventory.loader import Project
+from preflight.project.inventory.loader import Project, select
 from preflight.project.playbook.discovery import find_playbooks
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
@@ -87,10 +87,10 @@ class _Playbook:
 
 
 class _Broken(NamedTuple):
-    """A playbook with errors. ``targets`` are those that it names, as far as that is known."""
+    """A playbook with errors. ``targets`` are those that it names, or ``None`` without that key."""
 
     problem: Problem
-    targets: Collection[str]
+    targets: Collection[str] | None = None
 
 
 class _Finding(NamedTuple):
@@ -154,9 +154,14 @@ def _load(
         prepared, problems = None, exc.problems
     if prepared is not None and not problems:
         return _Playbook(name, prepared, digests)
-    has_targets = prepared is not None and any(file.targets for file in prepared.playbook.files)
-    plans = prepared.plans if prepared is not None and has_targets else []
-    return _Broken(problems[0], {plan.host.name for plan in plans})
+    files = prepared.playbook.files if prepared is not None else []
+    if not files or not files[-1].targets:
+        return _Broken(problems[0])
+    named: set[str] = set()
+    for selector in files[-1].targets:
+        with suppress(ConfigError):
+            named.update(host.name for host in select(project, [selector], allow_empty=True))
+    return _Broken(problems[0], named)
 
 
 def _meant_for(
@@ -171,12 +176,16 @@ def _meant_for(
         for entry in ledger.evidence.values()
         if entry.basis is not None and playbooks.get(entry.playbook) is None
     }
+    orphaned_keys = {
+        attempt.keys for name, attempt in ledger.attempts.items() if playbooks[name] is None
+    }
     meant: dict[str, _Playbook] = {}
     for name, playbook in playbooks.items():
-        if isinstance(playbook, _Broken) and (name in used or target in playbook.targets):
-            yield name
+        if isinstance(playbook, _Broken):
+            if name in used if playbook.targets is None else target in playbook.targets:
+                yield name
         elif isinstance(playbook, _Playbook) and target in playbook.plans:
-            is_named = name in used or playbook.names(target)
+            is_named = name in used or playbook.names(target) or playbook.keys in orphaned_keys
             if is_named or (orphans and playbook.contains(orphans)):
                 meant[name] = playbook
     # An import may need its importer's variables, so it counts alone only if it was run alone.
