@@ -182,3 +182,13 @@ def test_task_that_failed_without_a_change_leaves_nothing_due(site, cause):
     site.playbook(CONF, RESTART)
     site.apply()
     assert site.read("log") is None
+
+
+def test_handler_that_is_due_warns_if_it_reads_the_new_result_of_its_cause(site):
+    restart = {**RESTART, "for_each": "{{ [1] if conf.changed else [] }}"}
+    site.playbook({**CONF, "register": "conf"}, restart)
+    site.apply("--skip-tags", "late")
+    assert "is due from an earlier run" in site.apply()
+    site.write("conf", "old")
+    assert "is due from an earlier run" not in site.apply()
+    assert site.read("log") == "r"

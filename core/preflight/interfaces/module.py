@@ -106,6 +106,7 @@ class TaskContext:
     run_has_secrets: bool = False
     item_index: int = 0
     loop_notes: dict[str, object] = field(default_factory=dict[str, object])  # shared by all items
+    review_notes: dict[str, object] | None = None  # shared by a target's tasks in a reviewed apply
     item_output: Callable[[int], Output] | None = None
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state

@@ -58,6 +58,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Annotated, Literal, cast
@@ -90,6 +91,7 @@ from preflight.modules.support.line_edit import (
     Edited,
     LineEdit,
 )
+from preflight.modules.support.own_edits import before_own_edits, changed_lines, note_own_edit
 from preflight.modules.support.params import (
     Path_,
     Scalar,
@@ -185,11 +187,15 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
 @dataclass
 class TextFile:
-    """A file with its content, and the ``path`` to report and to write to."""
+    """A file with its content, and the ``path`` to report and to write to.
+
+    ``original`` is the content before the earlier edits of a reviewed apply.
+    """
 
     path: str
     file: PathState
     params: FileLineParams
+    original: bytes | None
 
     @cached_property
     def edited(self) -> Edited:
@@ -202,6 +208,17 @@ class TextFile:
             return self.params.edit.apply(self.file.content or b"")
         except ValueError as exc:
             raise ModuleError(f"{self.params.path} {exc}") from exc
+
+    def as_reviewed(self) -> tuple[bytes | None, bytes]:
+        """Return the old and new content, based on ``original`` if the same lines change there."""
+        old, new = self.file.content, self.edited.content
+        if self.original != old:
+            with suppress(ValueError):
+                shown = self.params.edit.apply(self.original or b"").content
+                same = changed_lines(self.original or b"", shown) == changed_lines(old or b"", new)
+                if same and shown != self.original:
+                    return self.original, shown
+        return old, new
 
 
 class FileLineModule(StateModule[FileLineParams, TextFile]):
@@ -239,7 +256,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             result = await ctx.exec(f"wc -c <{quote_path(params.path)}", short=True)
             expect(result, f"cannot inspect {params.path}")
             file = msgspec.structs.replace(file, size=int(result.text.split()[-1]))
-        return TextFile(params.path, await with_content(file, ctx), params)
+        return await text_file(params.path, file, params, ctx)
 
     def diff(self, params: FileLineParams, state: TextFile) -> Diff:
         path, file, missing = state.path, state.file, state.file.kind == "missing"
@@ -249,10 +266,11 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         expect_file(path, file)
         if missing and params.replace is not None:
             raise ModuleError(f"{path} does not exist: create it before replacing text in it")
-        old, new = file.content or b"", state.edited.content
-        if old == new:
+        if state.edited.content == (file.content or b""):
             return Diff()
         expect_writable(path, file)
+        old, new = state.as_reviewed()
+        missing, old = old is None, old or b""
         if max(len(old), len(new)) > MAX_SHOWN_BYTES:
             old, new = _excerpts(old, new)
         before = None if missing else display_content(old)
@@ -282,15 +300,18 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         await expect_valid(params.validate, file.real_path, content, ctx)
         await Permissions().take_over(file, ctx)
         await put_content(path, content, None, ctx)
+        note_own_edit(file, state.edited.content, ctx)
         return Applied(message=f"{'created' if file.content is None else 'changed'} {path}")
 
 
-async def with_content(file: PathState, ctx: TaskContext) -> PathState:
+async def text_file(
+    path: str, file: PathState, params: FileLineParams, ctx: TaskContext
+) -> TextFile:
     """Fetch the content that was too large for the inspection, unless it exceeds the limit."""
-    if file.content is not None or not file.size or file.size > MAX_BYTES:
-        return file
-    content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
-    return msgspec.structs.replace(file, content=content)
+    if file.content is None and file.size and file.size <= MAX_BYTES:
+        content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
+        file = msgspec.structs.replace(file, content=content)
+    return TextFile(path, file, params, before_own_edits(file, ctx))
 
 
 def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:

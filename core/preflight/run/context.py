@@ -98,3 +98,4 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     requirements: RequirementChecker
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])
     """The registered results, by task key."""
+    review_notes: dict[str, object] = msgspec.field(default_factory=dict[str, object])

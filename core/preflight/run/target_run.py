@@ -222,6 +222,11 @@ class TargetRun:
                 finished_items=unfinished.get(spec.key),
             )
             status = self._skip_if_blocked(task_run, spec)
+            if status is None and self._outcomes.reads_later_result(spec):
+                self._warn(
+                    f"{spec.key} is due from an earlier run, but reads a result of this run, in "
+                    "which nothing changed, so it may leave work undone: rely on on_change alone"
+                )
             if spec.barrier:
                 prefetcher.invalidate()
                 barriers.arrive(self._name, spec.key)

@@ -213,6 +213,7 @@ class TaskRun:
             transfers=context.transfers,
             used_secrets=self._param_secrets,
             run_has_secrets=context.has_secrets,
+            review_notes=context.review_notes if context.review else None,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=self._finished_items is not None,
             on_changed=self.report.note_change,

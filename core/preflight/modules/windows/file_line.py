@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.file_line import FileLineModule, FileLineParams, TextFile, with_content
+from preflight.modules.file_line import FileLineModule, FileLineParams, TextFile, text_file
 from preflight.modules.support.inspection import ANY
 from preflight.modules.windows.target_files import inspect_file
 
@@ -14,7 +14,7 @@ class WindowsFileLine(FileLineModule):
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
         """Read the file, which is reported by its full path."""
         file = await inspect_file(params.path, ANY, ctx)
-        return TextFile(file.real_path, await with_content(file, ctx), params)
+        return await text_file(file.real_path, file, params, ctx)
 
 
 MODULE = WindowsFileLine()

@@ -1,0 +1,46 @@
+"""A review covers several ``file_line`` tasks on one file, and nothing that it did not show."""
+
+import pytest
+
+from tests.support.site import Site, sh
+
+pytestmark = pytest.mark.slow
+
+
+def edit(**params):
+    return {"file_line": {"path": "conf", **params}}
+
+
+def apply_reviewed(folder, content, *tasks, code=0):
+    """Review and apply the tasks, and return the resulting content."""
+    site = Site(folder)
+    if content is not None:
+        site.write("conf", content)
+    site.playbook(*({"name": f"task {index}", **task} for index, task in enumerate(tasks)))
+    site.run("check", "site.yml", "--save", "seen.json")
+    site.run("apply", "--reviewed", "seen.json", code=code)
+    return site.read("conf")
+
+
+@pytest.mark.parametrize("content", [None, "a=1\nb=1", "a=1\npassword=x\nb=1\n"])
+def test_unchanged_playbook_applies(tmp_path, content):
+    loop = edit(line="{{ item }}")
+    result = apply_reviewed(
+        tmp_path,
+        content,
+        edit(line="a=2", like="a=*"),
+        edit(line="b=2", like="b=*"),
+        loop | {"for_each": ["c", "d"]},
+        loop | {"for_each": ["e", "f"]},
+    )
+    assert result.replace("password=x\n", "") == "a=2\nb=2\nc\nd\ne\nf\n"
+
+
+def test_edit_of_a_line_that_the_review_did_not_show_is_refused(tmp_path):
+    tasks = edit(line="b=1"), edit(regex="=1", replace="=2")
+    assert apply_reviewed(tmp_path, "a=1\n", *tasks, code=3) == "a=1\nb=1\n"
+
+
+def test_other_change_between_two_edits_is_refused(tmp_path):
+    tasks = edit(line="b"), sh("echo other >>conf"), edit(line="c")
+    assert apply_reviewed(tmp_path, "a\n", *tasks, code=3) == "a\nb\nother\n"
