@@ -27,6 +27,7 @@ from preflight.engine.target_history import playbook_name
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.events import Basis
 from preflight.events.history import runs_folder
+from preflight.modules import BUILTINS
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import Project, select
@@ -42,7 +43,6 @@ from preflight.run.state.files import read_state, state_paths
 from preflight.run.state.triggers import Handlers
 from preflight.run.task_inputs import TaskInputs
 
-_GUARDS = ("creates", "unless", "check_script", "check_file")
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
 
 
@@ -365,14 +365,10 @@ def _as_handler(task: TaskSpec, finding: _Finding, *, is_due: bool) -> _Finding:
 
 def _always_changes(inputs: TaskInputs) -> bool:
     """Return whether every check finds the task pending, even right after an apply."""
-    task, params = inputs.spec, inputs.spec.params
     if inputs.module.executable is not None:
         return False
-    if inputs.module.is_command:
-        return all(params.get(guard) is None for guard in _GUARDS)
-    with suppress(PreflightError):
-        if task.module == "service":
-            return render(params.get("state"), inputs.scope) in ("restarted", "reloaded")
-        if task.module == "reboot":
-            return render(params.get("condition"), inputs.scope) == "always"
-    return False
+    rule, args = BUILTINS[inputs.spec.module].always_changes, dict(inputs.spec.params)
+    for name, value in args.items() if rule else ():
+        with suppress(PreflightError):  # it needs the target, or a loop item
+            args[name] = render(value, inputs.scope)
+    return rule is not None and rule(args)

@@ -298,4 +298,7 @@ BUILTIN = Builtin(
     trial=_trial,
     creates_files=True,
     is_command=True,
+    always_changes=lambda args: all(
+        args.get(guard) is None for guard in ("check_script", "check_file", "creates")
+    ),
 )

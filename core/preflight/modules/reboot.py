@@ -300,6 +300,7 @@ BUILTIN = Builtin(
     ByRuntime(RebootModule(), "reboot"),
     Requirements(runtimes=EVERYWHERE, root=True, remote=True),
     category="system",
+    always_changes=lambda args: args.get("condition") == "always",
     elevation=ALWAYS,
     lint=_lint,
     ansible={"reboot": "{condition: always}"},

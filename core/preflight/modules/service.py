@@ -492,6 +492,7 @@ BUILTIN = Builtin(
     ByRuntime(ServiceModule(), "service"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
+    always_changes=lambda args: args.get("state") in ("restarted", "reloaded"),
     claims=claims_on("service", "name user", "startup_type execute arguments run_as"),
     elevation=ALWAYS,
     lint=_lint,

@@ -387,4 +387,5 @@ BUILTIN = Builtin(
     trial=_trial,
     creates_files=True,
     is_command=True,
+    always_changes=lambda args: args.get("unless") is None and args.get("creates") is None,
 )

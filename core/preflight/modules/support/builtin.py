@@ -55,6 +55,8 @@ class Builtin(NamedTuple):
     """Whether a local task may create the source file of a later one."""
     is_command: bool = False
     """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
+    always_changes: Callable[[Args], bool] | None = None
+    """Whether a task is pending again right after its apply. Some params may be unrendered."""
     read_only: bool = False
     """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
     expressions: tuple[str, ...] = ()
