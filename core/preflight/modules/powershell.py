@@ -281,6 +281,10 @@ def _trial(machine: Machine) -> Trial | None:
     return Trial([("powershell", params)]) if machine.windows else None
 
 
+def _always_changes(args: Args) -> bool:
+    return all(args.get(guard) is None for guard in ("check_script", "check_file", "creates"))
+
+
 BUILTIN = Builtin(
     PowershellParams,
     ByRuntime(PowershellModule(), "powershell"),
@@ -298,7 +302,5 @@ BUILTIN = Builtin(
     trial=_trial,
     creates_files=True,
     is_command=True,
-    always_changes=lambda args: all(
-        args.get(guard) is None for guard in ("check_script", "check_file", "creates")
-    ),
+    always_changes=_always_changes,
 )

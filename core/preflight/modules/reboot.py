@@ -295,12 +295,16 @@ def _lint(task: TaskSpec) -> Iterator[str]:
         yield f"{problem}: write condition: always, or condition: if_needed if that is meant"
 
 
+def _always_changes(args: Args) -> bool:
+    return args.get("condition") == "always"
+
+
 BUILTIN = Builtin(
     RebootParams,
     ByRuntime(RebootModule(), "reboot"),
     Requirements(runtimes=EVERYWHERE, root=True, remote=True),
     category="system",
-    always_changes=lambda args: args.get("condition") == "always",
+    always_changes=_always_changes,
     elevation=ALWAYS,
     lint=_lint,
     ansible={"reboot": "{condition: always}"},

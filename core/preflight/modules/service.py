@@ -487,12 +487,16 @@ def _trial(machine: Machine) -> Trial | None:
     )
 
 
+def _always_changes(args: Args) -> bool:
+    return args.get("state") in ("restarted", "reloaded")
+
+
 BUILTIN = Builtin(
     ServiceParams,
     ByRuntime(ServiceModule(), "service"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
-    always_changes=lambda args: args.get("state") in ("restarted", "reloaded"),
+    always_changes=_always_changes,
     claims=claims_on("service", "name user", "startup_type execute arguments run_as"),
     elevation=ALWAYS,
     lint=_lint,

@@ -372,6 +372,10 @@ def _trial(machine: Machine) -> Trial:
     return Trial([("shell", {**command, "creates": marker})])
 
 
+def _always_changes(args: Args) -> bool:
+    return args.get("unless") is None and args.get("creates") is None
+
+
 BUILTIN = Builtin(
     ShellParams,
     ByRuntime(ShellModule(), "shell"),
@@ -387,5 +391,5 @@ BUILTIN = Builtin(
     trial=_trial,
     creates_files=True,
     is_command=True,
-    always_changes=lambda args: args.get("unless") is None and args.get("creates") is None,
+    always_changes=_always_changes,
 )
