@@ -20,7 +20,7 @@ from preflight.events.history import RECORD_NAME, read_run
 from preflight.run.link.protocol import is_listening
 from preflight_tui.console.actions import cancel
 from preflight_tui.console.actions.jobs import Jobs
-from preflight_tui.console.actions.palette import KeyCommands
+from preflight_tui.console.actions.palette import Command, Commands
 from preflight_tui.console.engine_process import with_run_id
 from preflight_tui.console.feed.source import RunSource, open_folder
 from preflight_tui.console.interface import Options
@@ -44,7 +44,7 @@ _STARTING = "run"  # the group of the job that starts an engine
 class ConsoleApp(RunConsole):
     """Opens on a run, or without one at home. The result is the exit code, or None on a crash."""
 
-    COMMANDS: ClassVar = {KeyCommands}
+    COMMANDS: ClassVar = {Commands}
     ENABLE_COMMAND_PALETTE = False  # the key table binds it
     BINDINGS: ClassVar[list[BindingType]] = [*PRIORITY]
 
@@ -186,7 +186,16 @@ class ConsoleApp(RunConsole):
 
     def action_command_palette(self) -> None:
         if not CommandPalette.is_open(self):  # pyright: ignore[reportArgumentType]
-            self.push_screen(CommandPalette(id="--command-palette"))
+            hint = "A command, target, group, playbook, plugin or run"
+            self.push_screen(CommandPalette(placeholder=hint, id="--command-palette"))
+
+    async def named_commands(self) -> list[Command]:
+        """Return the palette's entries for the project, which a recorded scenario does not have."""
+        if not self.at_home and not self.options.record:
+            return []
+        from preflight_tui.console.home.jump import project_commands
+
+        return await project_commands(self.home)
 
     def action_interrupt(self) -> None:
         """Handle Ctrl-C: stop background work, or else quit or cancel the displayed run."""

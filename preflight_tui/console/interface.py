@@ -154,6 +154,10 @@ class Console(App[int]):
         """Ask whether to apply the changes selected in the review."""
 
     @abstractmethod
+    def action_home_screen(self) -> None:
+        """Switch to the project."""
+
+    @abstractmethod
     def show_run(self, folder: Path, target: str = "") -> None:
         """Show a run, with ``target`` selected. The run that was open continues."""
 

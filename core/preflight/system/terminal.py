@@ -8,7 +8,7 @@ import signal
 import stat
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 
 if sys.platform == "win32":
     import ctypes
@@ -19,6 +19,7 @@ if sys.platform == "win32":
 
     _STDIN, _STDOUT = -10, -11
     _VIRTUAL_TERMINAL = 0x4  # ENABLE_VIRTUAL_TERMINAL_PROCESSING
+    _VIRTUAL_TERMINAL_INPUT = 0x200  # alone, it also turns off echo, line editing and Ctrl-C
     _UTF_8 = 65001
     _SYNCHRONIZE = 0x00100000
     _FOREVER = 0xFFFFFFFF
@@ -59,6 +60,9 @@ if sys.platform == "win32":
 
         return restore
 
+    def _make_raw() -> None:
+        _kernel.SetConsoleMode(_handle(_STDIN), _VIRTUAL_TERMINAL_INPUT)
+
     def stdin_is_terminal() -> bool:
         """Return whether stdin is a console. ``isatty`` is also true for ``NUL``."""
         return bool(_kernel.GetConsoleMode(_handle(_STDIN), ctypes.byref(wintypes.DWORD())))
@@ -85,6 +89,7 @@ else:
     import locale
     import select
     import termios
+    import tty
 
     TERMINAL = "/dev/tty"
     """The controlling terminal, even when stdin is redirected."""
@@ -115,6 +120,9 @@ else:
                 termios.tcsetattr(sys.stdin.fileno(), termios.TCSANOW, saved)
 
         return restore
+
+    def _make_raw() -> None:
+        tty.setraw(0, termios.TCSADRAIN)
 
     def stdin_is_terminal() -> bool:
         """Return whether stdin is a terminal."""
@@ -148,6 +156,17 @@ else:
             while os.tcgetpgrp(0) != os.getpgrp():  # resumed with `bg`
                 time.sleep(_FOREGROUND_POLL_S)
         signal.signal(signal.SIGTSTP, previous_handler)
+
+
+@contextlib.contextmanager
+def raw_input_mode() -> Generator[None]:
+    """Pass every key on as it is typed, without echo or signals."""
+    restore = save_settings()
+    _make_raw()
+    try:
+        yield
+    finally:
+        restore()
 
 
 def stdin_has_data() -> bool:

@@ -1,4 +1,4 @@
-"""Hand text to the clipboard, and the terminal to an editor or pager."""
+"""Hand text to the clipboard, and the terminal to an editor, pager or shell."""
 
 from __future__ import annotations
 
@@ -65,6 +65,14 @@ def split_command(command: str) -> list[str]:
 
 
 def run_program(app: App[int], program: str, *args: str) -> str:
+    """Like :func:`run_command_line`, for a ``program`` such as ``$EDITOR`` with its own options."""
+    try:
+        return run_command_line(app, [*split_command(program), *args])
+    except ValueError as exc:
+        return str(exc)
+
+
+def run_command_line(app: App[int], argv: list[str]) -> str:
     """Suspend the console to run a program. Return an error message, or "" if it started.
 
     Ctrl-C goes to the program and does not cancel the run.
@@ -73,7 +81,7 @@ def run_program(app: App[int], program: str, *args: str) -> str:
     problem = ""
     with app.suspend():  # does not restore the screen if an exception escapes
         try:
-            subprocess.run([*split_command(program), *args], check=False)
+            subprocess.run(argv, check=False)
         except (OSError, ValueError) as exc:
             problem = str(exc)
     signal.signal(signal.SIGINT, previous)

@@ -1,69 +1,99 @@
-"""The command palette's entries, generated from the key table."""
+"""The command palette: the keys of the current screen, things by name, and the themes."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable
 from functools import partial
-from typing import NamedTuple
+from heapq import nlargest
+from typing import NamedTuple, Protocol, cast
 
 from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
-from textual.dom import DOMNode
-from textual.markup import escape
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import (
-    SECTIONS,
-    TABLE,
-    Key,
-    bound_actions,
-    key_name,
-    section_of,
-)
+from preflight_tui.console.keys.table import SECTIONS, TABLE, bound_actions, key_name, section_of
+
+_MAX_HITS = 30
+_HAS_ALL_WORDS = 1000.0  # above any score of Textual's fuzzy match
 
 
 class Command(NamedTuple):
-    """A palette entry: its label, its Textual action and the node that handles it."""
+    """A palette entry. ``note`` says what it is, and is searched too."""
 
     text: str
-    action: str
-    node: DOMNode
+    run: Callable[[], object]
+    note: str = ""
+
+    @property
+    def label(self) -> Content:
+        """The line in the list."""
+        return Content.assemble(self.text, (f"  {self.note}", "dim not bold"))
 
 
-class KeyCommands(Provider):
-    """Provides the actions available for the focused widget, and the themes."""
+class HasNames(Protocol):
+    """The application, as the palette sees it."""
 
-    def _commands(self) -> list[Command]:
-        app, key_overrides = console(self.screen), console(self.screen).key_overrides
+    async def named_commands(self) -> list[Command]:
+        """Return the entries for the things in the project."""
+        ...
+
+
+class Commands(Provider):
+    """Lists the actions before anything is typed, and also searches the project's names."""
+
+    _named: list[Command] | None = None
+
+    def _actions(self) -> list[Command]:
+        app = console(self.screen)
         available = bound_actions(self.focused or self.screen)
-        actions = [
-            Command(_label(key, key_overrides), *available[key.id])
-            for title, _ in SECTIONS
+        titles = [title for title, _ in SECTIONS]
+        keys = [
+            key
             for key in TABLE
-            if section_of(key.id) == title and key.id in available and not _is_navigation(key)
+            if key.id in available and not key.id.startswith(("nav.", "palette"))
         ]
+        # Enter runs the first entry, which therefore must not quit.
+        keys.sort(key=lambda key: (key.id == "app.quit", titles.index(section_of(key.id))))
+        if app.at_home:
+            keys.sort(key=lambda key: not key.id.startswith("home."))
         themes = sorted(app.available_themes, key=lambda name: ("preflight" not in name, name))
-        return actions + [Command(f"theme: {name}", f"theme('{name}')", app) for name in themes]
+        return [
+            *(
+                Command(
+                    key.text,
+                    partial(app.run_action, *available[key.id]),
+                    f"({key_name(key.id, app.key_overrides)})",
+                )
+                for key in keys
+            ),
+            *(
+                Command(f"theme: {name}", partial(app.run_action, f"theme('{name}')"))
+                for name in themes
+            ),
+        ]
 
     async def discover(self) -> Hits:
-        """Yield every command."""
-        for text, action, node in self._commands():
-            command = partial(console(self.screen).run_action, action, node)
-            yield DiscoveryHit(Content(text), command, text)
+        for command in self._actions():
+            yield DiscoveryHit(command.label, command.run, command.text)
 
     async def search(self, query: str) -> Hits:
-        """Yield the commands that match ``query``."""
-        matcher = self.matcher(query)
-        for text, action, node in self._commands():
-            score = matcher.match(text)
-            if score > 0:
-                command = partial(console(self.screen).run_action, action, node)
-                yield Hit(score, matcher.highlight(escape(text)), command, text)
+        if self._named is None:
+            self._named = await cast("HasNames", console(self.screen)).named_commands()
+        matcher, query = self.matcher(query), query.lower()
+        scored = [(_score(command, query), command) for command in self._named]
+        scored += [
+            (_score(command, query) or matcher.match(command.text), command)
+            for command in self._actions()
+        ]
+        best = nlargest(_MAX_HITS, (pair for pair in scored if pair[0]), key=lambda pair: pair[0])
+        for rank, (_, command) in enumerate(best):
+            yield Hit(_MAX_HITS - rank, command.label, command.run, command.text)
 
 
-def _label(key: Key, overrides: Mapping[str, str]) -> str:
-    return f"{key.text}  ({key_name(key.id, overrides)})"
-
-
-def _is_navigation(key: Key) -> bool:
-    return key.id.startswith("nav.") or key.id == "palette"
+def _score(command: Command, query: str) -> float:
+    """Rank an exact name above a prefix, and both above scattered words. 0 is no match."""
+    text = command.text.lower()
+    searched = f"{text} {command.note.lower()}"
+    if not all(word in searched for word in query.split()):
+        return 0
+    return _HAS_ALL_WORDS + (text == query) + text.startswith(query) + (query in text)

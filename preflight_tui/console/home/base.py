@@ -76,7 +76,7 @@ class HomeScreen(BaseScreen):
     def hints(self) -> list[Key]:
         hints = [(name, text, rank) for rank, (name, text) in enumerate(self.HINTS.items(), 1)]
         hints += [("nav.back", "stop", 0)] if self.home.jobs.activities else []
-        hints += [("palette", "find", 6), ("help", "help", 0), ("app.quit", "quit", 7)]
+        hints += [("palette", "go to", 6), ("help", "help", 0), ("app.quit", "quit", 5)]
         return [by_id(name)._replace(hint=text, rank=rank) for name, text, rank in hints]
 
     def on_screen_resume(self) -> None:

@@ -2,28 +2,25 @@
 
 from __future__ import annotations
 
-import os
 import shlex
+from collections import Counter
 from collections.abc import Callable
-from pathlib import Path
 from typing import ClassVar
 
 from preflight.errors import ConfigError
-from preflight.project.inventory.loader import select
-from preflight_tui.console.actions.external import copy
+from preflight.project.inventory.loader import host_selector, select
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.home.base import HomeScreen
+from preflight_tui.console.home.launch import Verb, chosen_for, run_playbook, scope_line
 from preflight_tui.console.home.problems import finding_lines
 from preflight_tui.console.home.validation import Report
-from preflight_tui.console.interface import display_path
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
-from preflight_tui.views.cells import aligned, fit_width
+from preflight_tui.console.screens.picker import Choice, Picker
+from preflight_tui.views.cells import aligned
 from preflight_tui.views.parts import Part, Parts, label
 from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.wording import pluralize
-
-_MAX_COMMAND_CHARS = 400  # keeps the dialog's answers on an 80x24 screen
 
 
 class PlaybooksScreen(HomeScreen):
@@ -45,24 +42,12 @@ class PlaybooksScreen(HomeScreen):
     def _report(self) -> Report:
         return self.home.reports.get(self.selected) or Report()
 
-    def _names(self) -> list[str]:
-        """Return the chosen targets that the selected playbook is for."""
-        chosen, own = self.home.chosen_names(), self._report.targets
-        if own is None:
-            return chosen
-        if len(chosen) == len(self.home.overview.targets):
-            return own  # may include this machine, which need not be in the inventory
-        return list(filter(set(own).__contains__, chosen))
-
-    def _file_label(self, path: str) -> str:
-        return plain(Path(os.path.relpath(path, self.home.folder)).as_posix())
-
     def show_list(self) -> None:
         """Show the playbooks, and validate them if they changed."""
         self.home.validate_playbooks()
         paths = [str(path) for path in self.home.overview.playbooks]
         heading, *names = aligned(
-            ["file", *map(self._file_label, paths)], self.home.app.size.width // 3
+            ["file", *map(self.home.playbook_label, paths)], self.home.app.size.width // 3
         )
         lines: list[Parts] = [[(f"{heading}  {'status':<14}tasks  name", "muted")]]
         for path, name in zip(paths, names, strict=True):
@@ -75,11 +60,12 @@ class PlaybooksScreen(HomeScreen):
 
     def show_detail(self) -> None:
         """Show the choices for the selected playbook, its problems and its tasks."""
-        self.detail.frame(self._file_label(self.selected) if self.selected else "")
+        self.detail.frame(self.home.playbook_label(self.selected) if self.selected else "")
         if not self.selected:
             self.detail.show([[("No YAML file in this project has a tasks list.", "muted")]])
             return
-        report, choices, names = self._report, self.home.choices, self._names()
+        report, choices = self._report, self.home.choices
+        names = chosen_for(self.home, self.selected)
         count = f"{len(names)} of {len(self.home.overview.targets)}"
         tags = plain(", ".join(choices.tags.get(self.selected, ()))) or "all"
         available = plain(f"  available: {', '.join(report.tags)}") if report.tags else ""
@@ -103,47 +89,66 @@ class PlaybooksScreen(HomeScreen):
             Answer("r", "Review: check, then pick the changes to apply", self.action_review),
             Answer("a", "Apply: change everything that differs", self.action_apply),
         ]
-        if self._command("check"):
-            ChoiceDialog("Run", self._scope_lines(), *answers).open(self.home.app)
+        if path := self.selected:
+            scope = scope_line(
+                self.home, self.home.playbook_label(path), chosen_for(self.home, path)
+            )
+            ChoiceDialog("Run", [scope], *answers).open(self.home.app)
 
-    def _prompt(self, name: str, hint: str, text: str, accept: Callable[[str], None]) -> None:
-        """Prompt for a choice. If ``accept`` rejects it, explain why and keep the old one."""
+    def _accept(self, change: Callable[[], None]) -> None:
+        """Change a choice. If that fails, explain why and keep the old one."""
+        try:
+            change()
+        except (ConfigError, ValueError) as exc:
+            self.notify(one_line(str(exc)), severity="error")
+        self.show()
 
-        def submitted(answer: str | None) -> None:
-            try:
-                if answer is not None and answer != text:
-                    accept(answer.strip())
-            except (ConfigError, ValueError) as exc:
-                self.notify(one_line(str(exc)), severity="error")
-            self.show()
+    def _pick(self, picker: Picker, accept: Callable[[list[str]], None]) -> None:
+        def picked(values: list[str] | None) -> None:
+            if values is not None:
+                self._accept(lambda: accept(values))
 
         if self.selected:
-            self.home.app.push_screen(Prompt(name, plain(hint), text), submitted)
+            self.home.app.push_screen(picker, picked)
 
     def action_choose_targets(self) -> None:
-        """Prompt for targets and groups, and mark them."""
+        """Pick targets and groups, and mark them."""
         home, project = self.home, self.home.overview.project
 
-        def accept(text: str) -> None:
-            hosts = [] if text in ("", "all") else select(project, [text])
+        def accept(selectors: list[str]) -> None:
+            hosts = [] if selectors in ([], ["all"]) else select(project, [",".join(selectors)])
             home.choices.marked, home.choices.query = {host.name for host in hosts}, ""
 
+        sizes = Counter(group for host in project.hosts for group in host.groups)
+        choices = [
+            Choice("all", "all", pluralize(len(home.overview.targets), "target")),
+            *(Choice(name, name, f"group of {sizes[name]}") for name in project.groups),
+            *(
+                Choice(host_selector(project, host.name), host.name, host.address)
+                for host in project.hosts
+            ),
+        ]
         current = home.target_args(home.chosen_names())[-1].removeprefix("--target=")
-        self._prompt("targets and groups", ", ".join(["all", *project.groups]), current, accept)
+        is_narrowed = current and (home.choices.marked or home.choices.query)
+        ticked = current.split(",") if is_narrowed else []
+        self._pick(Picker("Targets and groups", choices, ticked), accept)
 
     def action_choose_tags(self) -> None:
-        """Prompt for the tags to run or skip."""
+        """Pick the tags to run or skip."""
         tags, path = self.home.choices.tags, self.selected
 
-        def accept(text: str) -> None:
-            tags[path] = [tag.strip() for tag in text.split(",") if tag.strip()]
+        def accept(values: list[str]) -> None:
+            tags[path] = [tag.strip() for tag in ",".join(values).split(",") if tag.strip()]
 
-        hint = "separated by commas; !TAG skips; empty runs all"
-        self._prompt("tags", hint, ", ".join(tags.get(path, ())), accept)
+        ticked = tags.get(path, [])
+        names = dict.fromkeys([*self._report.tags, *(tag.removeprefix("!") for tag in ticked)])
+        choices = [Choice(name, name) for name in names]
+        self._pick(Picker("Tags: [x] runs, [!] skips", choices, ticked, can_exclude=True), accept)
 
     def action_variables(self) -> None:
         """Prompt for variables. A name without a value is a secret, asked for at the start."""
         variables, path = self.home.choices.variables, self.selected
+        current = shlex.join(variables.get(path, ()))
 
         def accept(text: str) -> None:
             lexer = shlex.shlex(text, posix=True)
@@ -151,8 +156,13 @@ class PlaybooksScreen(HomeScreen):
             lexer.escape = ""  # keep the backslashes of Windows paths
             variables[path] = list(lexer)
 
-        hint = "NAME=VALUE …, or just NAME to be asked for a secret"
-        self._prompt("variables", hint, shlex.join(variables.get(path, ())), accept)
+        def submitted(text: str | None) -> None:
+            if text is not None and text != current:
+                self._accept(lambda: accept(text))
+
+        if path:
+            hint = "NAME=VALUE …, or just NAME to be asked for a secret"
+            self.home.app.push_screen(Prompt("variables", hint, current), submitted)
 
     async def action_edit(self) -> None:
         """Edit the playbook, at its first error if it has one."""
@@ -163,59 +173,19 @@ class PlaybooksScreen(HomeScreen):
 
     def action_check(self) -> None:
         """Start a dry run."""
-        if command := self._command("check"):
-            self.home.app.start_run(command)
+        self._run("check")
 
     def action_review(self) -> None:
         """Start a dry run that ends in the review."""
-        if command := self._command("apply", "--review"):
-            self.home.app.start_run(command)
+        self._run("review")
 
     def action_apply(self) -> None:
         """Show the equivalent command line, and apply after confirmation."""
-        home, command = self.home, self._command("apply")
-        if not command:
-            return
-        line = shlex.join(["preflight", *command])
-        shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
-        lines: list[Parts] = [*self._scope_lines(), [], [("$ ", "muted"), (shown, "in")]]
-        count = pluralize(len(self._names()), "target")
-        answers = [
-            # Not "a": a repeated key press must not confirm.
-            Answer("y", f"Apply to {count}", lambda: home.app.start_run(command)),
-            Answer(
-                "c", "Copy the command", lambda: copy(home.app, line, home.folder / ".preflight")
-            ),
-        ]
-        ChoiceDialog("Apply", lines, *answers).open(home.app)
+        self._run("apply")
 
-    def _scope_lines(self) -> list[Parts]:
-        names = join_names(self._names())
-        environment = plain(self.home.overview.project.environment)
-        where = (f" in {environment}" if environment else "", "warning")
-        return [[(self._file_label(self.selected), "bold"), where, (f" on {names}", "")]]
-
-    def _command(self, *verb: str) -> list[str]:
-        """Return the command line for the current choices, or an empty list if nothing can run."""
-        home, names = self.home, self._names()
-        if not self.selected:
-            return []
-        if not names and home.chosen_names():
-            self.notify("None of the selected targets is among the playbook's targets.")
-            return []
-        if not names:
-            self.notify(f"No target is selected. Press {self.key('home.targets')} to select some.")
-            return []
-        path = display_path(self.selected)
-        tags = home.choices.tags.get(self.selected, ())
-        variables = home.choices.variables.get(self.selected, ())
-        return [
-            *verb,
-            f"./{path}" if path.startswith("-") else path,
-            *home.target_args(names),
-            *(f"--skip-tags={tag[1:]}" if tag[0] == "!" else f"--tags={tag}" for tag in tags),
-            *(f"--var={text}" if "=" in text else f"--secret-var={text}" for text in variables),
-        ]
+    def _run(self, verb: Verb) -> None:
+        if self.selected:
+            run_playbook(self.home, verb, self.selected)
 
 
 def _status(report: Report | None) -> Part:

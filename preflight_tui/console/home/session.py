@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
@@ -24,6 +25,7 @@ from preflight_tui.console.home.validation import Report, validate
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views import fleet
+from preflight_tui.views.sanitize import plain
 
 _WATCH_S = 2.0
 _AGE_REFRESH_S = 30.0
@@ -50,6 +52,8 @@ class Session:
         self.choices = Choices()
         self.executable_folder = app.options.executable_folder
         self.now = now
+        self.gallery_version = 0
+        """A number that changes when screenshots were captured."""
         self.reports: dict[str, Report] = {}
         """The validation results by playbook path."""
         # A run that has ended since it was loaded must count as a change.
@@ -63,6 +67,8 @@ class Session:
         self._validated: object = None
         self._assessing: Worker[None] | None = None
         self._is_assessment_stale = False
+        self._is_validated = asyncio.Event()
+        self._is_validated.set()
 
     @property
     def folder(self) -> Path:
@@ -139,6 +145,10 @@ class Session:
             return [status.host.name for status in targets if status.host.name in marked]
         return [status.host.name for status in fleet.matching(targets, self.choices.query)]
 
+    def playbook_label(self, path: str) -> str:
+        """Return a playbook's path within the project, for display."""
+        return plain(Path(os.path.relpath(path, self.folder)).as_posix())
+
     def target_args(self, names: Sequence[str]) -> list[str]:
         """Return the shortest arguments that select exactly ``names``."""
         project, selected = self.overview.project, set(names)
@@ -199,11 +209,26 @@ class Session:
 
         async def update() -> None:
             self.reports = await validate(variables, self.executable_folder)
+            self._is_validated.set()
             self.redraw()
 
         if variables and self._validated != (self._versions[0], variables):
             self._validated = self._versions[0], variables
+            self._is_validated.clear()
             self.app.run_worker(update, group="validation", exclusive=True)
+
+    def when_validated(self, then: Callable[[], None]) -> None:
+        """Call ``then`` once the reports are current, unless the operator stops waiting."""
+
+        async def wait() -> None:
+            await self._is_validated.wait()
+            self.app.call_later(then)
+
+        self.validate_playbooks()
+        if self._is_validated.is_set():
+            then()
+        else:
+            self.jobs.start("reports", "reading the playbooks", wait)
 
     async def edit(self, file: str | Path, line: int = 0) -> None:
         """Open a file in the operator's editor, then reload the project."""

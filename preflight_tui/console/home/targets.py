@@ -2,26 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from importlib.util import find_spec
 from typing import ClassVar
+
+from textual.widget import Widget
 
 from preflight.engine.status import TargetStatus
 from preflight.project.inventory.loader import layers_of
 from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import explain
+from preflight_tui.console.home import target_tools
 from preflight_tui.console.home.base import HomeScreen
+from preflight_tui.console.home.launch import describe_targets, run_on_targets, scope_line
+from preflight_tui.console.home.preview import Preview, title_of
+from preflight_tui.console.home.session import Session
+from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, TextDialog
 from preflight_tui.views import fleet
-from preflight_tui.views.cells import abbreviate, cell_width, fit_width
-from preflight_tui.views.parts import LazyLines, Parts, text_of
+from preflight_tui.views.parts import LazyLines, Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import pluralize
 
 _FILTER_HINT = "down, failed, drifted, restart, group:NAME, os:NAME, a name; !word"
-_STATUS_WIDTHS = (8, 15, 8, 7)
-_MARGIN = 5  # the borders, the cursor and the mark
+_MARGIN = 5  # the borders, the cursor and a space
+_SIDE_BY_SIDE_WIDTH = 120
+_MIN_PREVIEW_WIDTH = 46
+_MIN_LIST_WIDTH = 50
 
 
 class TargetsScreen(HomeScreen):
@@ -29,95 +38,148 @@ class TargetsScreen(HomeScreen):
 
     BINDINGS = bindings("targets")
     HINTS: ClassVar = {
-        "nav.open": "details",
-        "home.refresh": "refresh",
-        "home.screens": "screens",
-        "run.filter": "filter",
+        "home.check": "check",
+        "home.review_target": "review",
+        "home.apply_target": "apply",
+        "home.actions": "more",
         "run.mark": "mark",
-        "home.last_run": "last run",
+        "home.refresh": "refresh",
+        "run.filter": "filter",
+        "nav.open": "details",
+        "home.screens": "screens",
         "home.add": "add",
         "home.wake": "wake",
         "home.sort": "sort",
         "home.edit": "edit",
     }
     DEFAULT_CSS = """
-    TargetsScreen #list { height: 1fr; max-height: 100%; }
-    TargetsScreen #detail { height: 25%; max-height: 9; }
+    TargetsScreen #list { max-height: 75%; }
+    TargetsScreen Preview { height: 1fr; }
+    TargetsScreen.-beside #body { layout: horizontal; }
+    TargetsScreen.-beside #list { height: 100%; max-height: 100%; }
     """
 
     def __init__(self) -> None:
         super().__init__()
         self._listed: dict[str, TargetStatus] = {}
-        self._layout_key: object = None
-        self._widths: list[int] = []
-        self._short_names: dict[str, str] = {}
+        self._preview = Preview(self.detail)
+        self._table = TargetTable([], 0)
+        self._table_for: object = None
+        self._side_width = 0
+
+    def body(self) -> Iterable[Widget]:
+        return self.list_pane, self._preview
 
     def show_list(self) -> None:
         """Show the targets that pass the filter. Only visible rows are formatted."""
         home, choices = self.home, self.home.choices
         targets, total = home.listed_targets(), len(home.overview.targets)
         self._listed = {status.host.name: status for status in targets}
-        self._fit_columns()
-        heading = self._join(" ", [[(name, "muted")] for name in fleet.COLUMNS])
-        lines = LazyLines(
-            len(targets) + 1, lambda at: self._row(targets[at - 1]) if at else heading
-        )
-        self.set_rows(list(self._listed), lines)
+        table, names = self._fit_table(), list(self._listed)
+
+        def line(at: int) -> Parts:
+            if not at:
+                return table.heading()
+            return table.row(names[at - 1], is_marked=names[at - 1] in choices.marked)
+
+        self.set_rows(names, LazyLines(len(names) + 1, line))
         count = f"{len(targets)} of {total}: {plain(choices.query)}" if choices.query else total
         notes = [f"{len(choices.marked)} marked"] if choices.marked else []
         notes += ["worst first"] if choices.worst_first else []
         self.list_pane.frame(f"Targets ({count})", " · ".join(notes))
 
-    def _fit_columns(self) -> None:
-        """Share the width among the name, groups and system, favouring the name."""
-        targets, width = self.home.overview.targets, self.home.app.size.width
-        if self._layout_key == (width, targets):
-            return
-        self._layout_key = width, targets
-        names = [status.host.name for status in targets]
-        groups = {",".join(status.host.groups) for status in targets}
-        columns = names, groups, {status.system for status in targets}
-        widths = [max([6, *map(cell_width, column)]) for column in columns]
-        available = width - _MARGIN - sum(_STATUS_WIDTHS) - (len(fleet.COLUMNS) - 1)
-        while sum(widths) > max(available, 12):
-            widths[max(range(3), key=lambda at: widths[at] / (1 if at else 2))] -= 1
-        spare = max(0, min(4, (available - sum(widths)) // len(fleet.COLUMNS)))
-        self._widths = [column + spare for column in (*widths, *_STATUS_WIDTHS)]
-        short = abbreviate([plain(name) for name in names], widths[0])
-        self._short_names = dict(zip(names, short, strict=True))
-
-    def _row(self, status: TargetStatus) -> Parts:
-        name = status.host.name
-        is_marked = name in self.home.choices.marked
-        cells = fleet.cells(status, self.home.now())
-        cells[0] = [(self._short_names[name], "unwinding" if is_marked else "bold")]
-        return self._join("•" if is_marked else " ", cells)
-
-    def _join(self, mark: str, cells: list[Parts]) -> Parts:
-        line: Parts = [(mark, "accent")]
-        for cell, width in zip(cells, self._widths, strict=True):
-            *head, (text, style) = cell
-            line += [*head, (fit_width(text, width - cell_width(text_of(head))), style), (" ", "")]
-        return line[:-1]
+    def _fit_table(self) -> TargetTable:
+        """Share the width between the table and, on a wide terminal, the preview beside it."""
+        targets, now = self.home.overview.targets, self.home.now()
+        if self._table_for != (now // 60, targets):
+            self._table_for, self._table = (now // 60, targets), TargetTable(targets, now)
+        width = self.home.app.size.width
+        is_beside = width >= _SIDE_BY_SIDE_WIDTH
+        self._table.fit(width - _MARGIN - (_MIN_PREVIEW_WIDTH if is_beside else 0))
+        list_width = max(_MIN_LIST_WIDTH, self._table.width + _MARGIN) if is_beside else width
+        self._side_width = width - list_width
+        self.set_class(is_beside, "-beside")
+        if self.list_pane.styles.width is None or self.list_pane.styles.width.value != list_width:
+            self.list_pane.styles.width = list_width
+        return self._table
 
     def show_detail(self) -> None:
         """Explain the selected row."""
         if (status := self._listed.get(self.selected)) is not None:
-            self.detail.frame(_title(status))
-            self.detail.show(fleet.summary_lines(status, self.home.now()))
+            self._preview.show(self.home, status, self._side_width)
             return
         message = f"The inventory has no hosts. {self.key('home.add')} adds a machine."
         if self.home.overview.targets:
             message = f"No target matches. {self.key('nav.back')} clears the filter."
-        self.detail.frame("")
-        self.detail.show([[(message, "muted")]])
+        self._preview.show_message(message)
 
-    def on_list_pane_opened(self) -> None:
-        """Show the selected target's variables, facts and history."""
-        if (status := self._listed.get(self.selected)) is not None:
+    def on_list_pane_opened(self, message: ListPane.Opened) -> None:
+        """Show the selected target's variables, facts and history, or one of its runs."""
+        if message.pane is not self.list_pane:
+            self._open_run(message.line)
+        elif (status := self._listed.get(self.selected)) is not None:
             variables = explain(layers_of(self.home.overview.project, status.host))
             lines = fleet.detail_lines(status, variables, self.home.now())
-            self.home.app.push_screen(TextDialog(_title(status), lines, indent=11))
+            self.home.app.push_screen(TextDialog(title_of(status), lines, indent=11))
+
+    def _open_run(self, line: int) -> None:
+        result = self._preview.run_at(line)
+        for run, _ in self.home.overview.runs:
+            if result is not None and run.run_id == result.run_id:
+                self.home.app.show_run(run.folder, self.selected)
+                return
+        self.notify("The record of that run has been removed.")
+
+    def _with_selection(self, act: Callable[[Session, list[str]], None]) -> None:
+        """Act on the marked targets, or else on the one under the cursor."""
+        home = self.home
+        names = home.chosen_names() if home.choices.marked else [self.selected]
+        if any(names):
+            act(home, names)
+        else:
+            self.notify("No target is selected.")
+
+    def action_actions(self) -> None:
+        """List what can be done with the selection."""
+        entries = [
+            ("home.check", "Check: show what would change", self.action_check),
+            ("home.review_target", "Review: check, then pick the changes", self.action_review),
+            ("home.apply_target", "Apply: change everything that differs", self.action_apply),
+            ("run.command", "Run a script", self.action_command),
+            ("home.doctor", "Doctor: diagnose the connection", self.action_doctor),
+            ("home.shell", f"Open a shell on {plain(self.selected)}", self.action_shell),
+        ]
+        answers = [Answer(self.key(name), text, action) for name, text, action in entries]
+
+        def ask(home: Session, names: list[str]) -> None:
+            ChoiceDialog("Actions", [scope_line(home, "Act", names)], *answers).open(home.app)
+
+        self._with_selection(ask)
+
+    def action_check(self) -> None:
+        """Start a dry run on the selection."""
+        self._with_selection(lambda home, names: run_on_targets(home, "check", names))
+
+    def action_review(self) -> None:
+        """Start a dry run on the selection that ends in the review."""
+        self._with_selection(lambda home, names: run_on_targets(home, "review", names))
+
+    def action_apply(self) -> None:
+        """Apply a playbook to the selection, after a confirmation."""
+        self._with_selection(lambda home, names: run_on_targets(home, "apply", names))
+
+    def action_command(self) -> None:
+        """Ask for a script to run on the selection."""
+        self._with_selection(target_tools.ask_command)
+
+    def action_doctor(self) -> None:
+        """Diagnose the selection."""
+        self._with_selection(target_tools.run_doctor)
+
+    def action_shell(self) -> None:
+        """Open a shell on the target under the cursor."""
+        if (status := self._listed.get(self.selected)) is not None:
+            target_tools.open_shell(self.home, status.host)
 
     def action_filter_targets(self) -> None:
         """Prompt for a filter and apply it while the operator types."""
@@ -182,6 +244,7 @@ class TargetsScreen(HomeScreen):
 
         async def capture(names: Sequence[str]) -> None:
             result = await home.jobs.run_command(["screenshot", *home.target_args(names)])
+            home.gallery_version += 1
             if result.code not in (0, 1):  # the wall shows the failures of single targets
                 home.jobs.show_failure("The screens were not captured", result)
 
@@ -193,7 +256,7 @@ class TargetsScreen(HomeScreen):
         home, names = self.home, self.home.chosen_names()
         if not names:
             return
-        subject = plain(names[0]) if len(names) == 1 else pluralize(len(names), "target")
+        subject = describe_targets(names)
 
         async def wake() -> None:
             result = await home.jobs.run_command(["wake", *home.target_args(names)])
@@ -206,9 +269,3 @@ class TargetsScreen(HomeScreen):
         lines: list[Parts] = [[(f"Switch on {subject}?", "bold")]]
         answer = Answer("y", "Wake", lambda: home.jobs.start("wake", f"waking {subject}", wake))
         ChoiceDialog("Wake-on-LAN", lines, answer).open(home.app)
-
-
-def _title(status: TargetStatus) -> str:
-    host = status.host
-    fields = host.name, f"{host.transport} {host.address}", status.system, ", ".join(host.groups)
-    return plain(" · ".join(filter(None, fields)))

@@ -78,7 +78,13 @@ TABLE: tuple[Key, ...] = (
     Key("run.filter", "F", "filter_targets", "filter the targets", "app targets", "targets", 6),
     Key("run.mark", "space", "mark", "mark or unmark the target", "matrix targets"),
     Key("run.mark_all", "a", "mark_all", "mark all targets in the list, or none", "matrix targets"),
-    Key("run.command", "exclamation_mark", "command", "run a script on the marked targets", "app"),
+    Key(
+        "run.command",
+        "exclamation_mark",
+        "command",
+        "run a script on the marked targets",
+        "app targets",
+    ),
     Key(
         "run.sort",
         "s",
@@ -160,14 +166,24 @@ TABLE: tuple[Key, ...] = (
     Key("home.find", "slash", "filter_targets", "filter by name or state", "targets"),
     Key("home.sort", "s", "sort", "sort: inventory order, worst first", "targets"),
     Key("home.edit", "e,E", "edit", "open the file in $EDITOR", "targets playbooks broken"),
-    Key("home.check", "c", "check", "check: show what would change", "playbooks"),
+    Key("home.check", "c", "check", "check: show what would change", "playbooks targets"),
     Key("home.review", "r", "review", "check, then pick the changes to apply", "playbooks"),
     Key("home.apply", "a", "apply", "apply the playbook (asks)", "playbooks"),
+    Key("home.review_target", "R", "review", "check, then pick the changes to apply", "targets"),
+    Key("home.apply_target", "A", "apply", "apply a playbook (asks)", "targets"),
+    Key("home.doctor", "D", "doctor", "diagnose the connection with doctor", "targets"),
+    Key("home.shell", "S", "shell", "open an SSH shell", "targets"),
+    Key("home.actions", "x", "actions", "list what can be done with the selection", "targets"),
     Key("home.choose_targets", "t", "choose_targets", "choose targets and groups", "playbooks"),
     Key("home.choose_tags", "T", "choose_tags", "choose tags", "playbooks"),
     Key("home.variables", "v", "variables", "set variables and secret variables", "playbooks"),
     Key("home.demo", "d", "demo", "run the demo", "welcome"),
     Key("home.init", "i", "init", "create a project", "welcome"),
+    Key(
+        "pick.tick", "space", "tick", "tick the entry; for a tag, again skips", "picker", "tick", 1
+    ),
+    Key("pick.accept", "enter", "accept", "take the ticks, or this entry", "picker", "accept", 1),
+    Key("pick.cancel", "escape", "dismiss", "keep the previous choice", "picker", "cancel", 1),
     Key("review.tick", "space", "select", "select the change or target", "review", "select", 1),
     Key("review.all", "a", "select_all", "select all or none", "review", "all", 2),
     Key("help", "question_mark,f1", "help", "key reference", "app home dialog", "help", 1),
@@ -213,7 +229,7 @@ SECTIONS = (
     ("wire", ("wire.",)),
     ("thumbnail wall", ("wall.",)),
     ("review", ("review.",)),
-    ("home screen", ("home.",)),
+    ("home screen", ("home.", "pick.")),
 )
 """The sections of the help, each with the ID prefixes that it lists."""
 
@@ -223,6 +239,7 @@ HOME_CONTEXTS = {
     "installed": "plugins",
     "home": "every tab",
     "wall": "thumbnail wall",
+    "picker": "lists to pick from",
     "welcome": "outside a project",
     "broken": "errors in preflight.yml",
 }
@@ -232,6 +249,7 @@ _ONLY_IN = {
     "targets": "targets",
     "playbooks": "playbooks",
     "welcome": "outside a project",
+    "picker": "lists to pick from",
     "matrix": "targets × tasks",
     "log": "output",
     "wire": "wire",

@@ -46,6 +46,7 @@ class ListPane(Pane, can_focus=True):
         header_rows: int = 0,
         id: str | None = None,
         focusable: bool = True,
+        opens_on_click: bool = False,
     ) -> None:
         super().__init__(id=id)
         self.can_focus = focusable
@@ -53,6 +54,7 @@ class ListPane(Pane, can_focus=True):
         self.selected = header_rows if selectable else -1
         self._selectable = selectable
         self._header_rows = header_rows
+        self._opens_on_click = opens_on_click
         self._wrap = wrap
         self._indent = indent
         self._source_lines: Sequence[Parts] = []
@@ -220,3 +222,5 @@ class ListPane(Pane, can_focus=True):
             self.action_open()
         elif number >= self._header_rows:
             self._move(number - self.selected)
+            if self._opens_on_click:
+                self.action_open()

@@ -102,7 +102,7 @@ def run_line(known: KnownRun, *, is_open: bool, zone: tzinfo | None) -> Parts:
         return [*mark, (f"{'-':<17} ", "muted"), (f"{state:<11}", style), (plain(run.run_id), "")]
     return [
         *mark,
-        (f"{_format_start(started.ts, zone):<17} ", ""),
+        (f"{format_start(started.ts, zone):<17} ", ""),
         (f"{state:<11}", style),
         (f"{duration:>5}  {_mode_label(started):<6} ", "muted"),
         (f"{_success_count(started, finished):>10}  ", "muted"),
@@ -122,6 +122,6 @@ def _success_count(started: RunStarted, finished: RunFinished | None) -> str:
     return f"{finished.targets.ok} of {count}" if finished is not None else f"of {count}"
 
 
-def _format_start(ts: str, zone: tzinfo | None) -> str:
+def format_start(ts: str, zone: tzinfo | None) -> str:
     """Format a timestamp as a date and time, to the minute."""
     return datetime.fromtimestamp(parse_timestamp(ts), zone).strftime("%Y-%m-%d %H:%M")

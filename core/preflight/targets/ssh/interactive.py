@@ -1,0 +1,90 @@
+"""Connect this process's terminal to a login shell, with the same login as a run."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+
+from preflight.errors import TargetError
+from preflight.project.inventory.hosts import Host
+from preflight.system.asyncssh_adapter import asyncssh
+from preflight.system.terminal import raw_input_mode
+from preflight.targets.ssh.connection import Connection, ConnectionPool
+from preflight.targets.ssh.handshake import describe_error
+from preflight.targets.ssh.route import find_route
+
+_RESIZE_POLL_S = 0.2  # Windows has no signal for it
+_DISCONNECT = (b"\r~.", b"\n~.")  # as in OpenSSH
+
+
+class _Screen(asyncssh.SSHClientSession[bytes]):
+    def __init__(self) -> None:
+        self.closed = asyncio.Event()
+
+    def data_received(self, data: bytes, datatype: int | None) -> None:
+        sys.stdout.buffer.write(data)
+        sys.stdout.buffer.flush()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.closed.set()
+
+
+async def run_shell(host: Host, notify: Callable[[str], None]) -> None:
+    """Run a shell until it exits or ``~.`` begins a line. Raises :class:`TargetError`.
+
+    The thread that reads the terminal cannot be stopped, so the process must exit afterwards.
+    """
+    connections = ConnectionPool(await find_route(host))
+    try:
+        connection = await connections.main()
+        for notice in connection.notices:
+            notify(notice)
+        with raw_input_mode():
+            await _relay(connection)
+    finally:
+        await connections.close()
+
+
+async def _relay(connection: Connection) -> None:
+    screen, size, loop = _Screen(), shutil.get_terminal_size(), asyncio.get_running_loop()
+    try:
+        async with asyncio.timeout(connection.endpoint.timeout):
+            channel, _ = await connection.ssh.create_session(  # pyright: ignore[reportUnknownMemberType]
+                lambda: screen,
+                encoding=None,
+                request_pty="force",
+                term_type=os.environ.get("TERM") or "xterm-256color",
+                term_size=(size.columns, size.lines),
+            )
+    except (OSError, asyncssh.Error) as exc:
+        raise TargetError(f"the server started no shell: {describe_error(exc)}") from exc
+    connection.confirm_login()
+
+    def send(data: bytes) -> None:
+        with suppress(BrokenPipeError):
+            channel.write(data)
+
+    def read_keys() -> None:
+        recent = b"\r"
+        with suppress(OSError, RuntimeError), open(0, "rb", 0, closefd=False) as keys:
+            while data := keys.read(4096):
+                recent = recent[-2:] + data
+                if any(escape in recent for escape in _DISCONNECT):
+                    break
+                loop.call_soon_threadsafe(send, data)
+        with suppress(RuntimeError):  # the loop has closed
+            loop.call_soon_threadsafe(screen.closed.set)
+
+    threading.Thread(target=read_keys, daemon=True).start()
+    while not screen.closed.is_set():
+        with suppress(TimeoutError):
+            await asyncio.wait_for(screen.closed.wait(), _RESIZE_POLL_S)
+        if size != (size := shutil.get_terminal_size()):
+            channel.change_terminal_size(size.columns, size.lines)
+    if not connection.is_open and channel.get_returncode() is None:
+        raise connection.lost_error()

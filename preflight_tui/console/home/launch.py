@@ -1,0 +1,123 @@
+"""Check, review or apply a playbook on some targets, with the tags and variables chosen for it."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from typing import Literal, TypeAlias
+
+from preflight_tui.console.actions.external import copy
+from preflight_tui.console.actions.targets import join_names
+from preflight_tui.console.home.session import Session
+from preflight_tui.console.interface import display_path
+from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.picker import Choice, Picker
+from preflight_tui.views.cells import fit_width
+from preflight_tui.views.parts import Parts
+from preflight_tui.views.sanitize import plain
+from preflight_tui.views.wording import pluralize
+
+Verb: TypeAlias = Literal["check", "review", "apply"]
+
+_COMMANDS = {"check": ["check"], "review": ["apply", "--review"], "apply": ["apply"]}
+_MAX_COMMAND_CHARS = 400  # keeps the dialog's answers on an 80x24 screen
+
+
+def chosen_for(home: Session, playbook: str) -> list[str]:
+    """Return the marked or filtered targets that a playbook is for."""
+    chosen, report = home.chosen_names(), home.reports.get(playbook)
+    if report and report.targets is not None and len(chosen) == len(home.overview.targets):
+        return report.targets  # may include this machine, which need not be in the inventory
+    return _among_targets(home, playbook, chosen)
+
+
+def _among_targets(home: Session, playbook: str, names: Sequence[str]) -> list[str]:
+    report = home.reports.get(playbook)
+    if report is None or report.targets is None:
+        return list(names)
+    return list(filter(set(report.targets).__contains__, names))
+
+
+def run_playbook(home: Session, verb: Verb, playbook: str) -> None:
+    """Run a playbook on the marked or filtered targets."""
+
+    def start() -> None:
+        if names := chosen_for(home, playbook):
+            _start(home, verb, playbook, names)
+        elif home.chosen_names():
+            home.app.notify("None of the selected targets is among the playbook's targets.")
+        else:
+            key = key_name("home.targets", home.app.key_overrides)
+            home.app.notify(f"No target is selected. Press {key} to select some.")
+
+    home.when_validated(start)
+
+
+def run_on_targets(home: Session, verb: Verb, names: Sequence[str]) -> None:
+    """Run one of the playbooks that are for ``names``, asking which unless that is obvious."""
+
+    def picked(paths: list[str] | None) -> None:
+        for path in paths or ():
+            _start(home, verb, path, _among_targets(home, path, names))
+
+    def ask() -> None:
+        paths = [str(path) for path in home.overview.playbooks]
+        paths = [path for path in paths if _among_targets(home, path, names)]
+        if not paths:
+            home.app.notify(f"No playbook is for {join_names(list(names))}.")
+        elif len(paths) == 1 and not _flags(home, paths[0]):
+            picked(paths)
+        else:
+            choices = [Choice(path, home.playbook_label(path), _note(home, path)) for path in paths]
+            title = f"{verb.capitalize()} {describe_targets(names)} with"
+            home.app.push_screen(Picker(title, choices), picked)
+
+    home.when_validated(ask)
+
+
+def describe_targets(names: Sequence[str]) -> str:
+    """Return a single target's name, or else the number of targets."""
+    return plain(names[0]) if len(names) == 1 else pluralize(len(names), "target")
+
+
+def scope_line(home: Session, subject: str, names: Sequence[str]) -> Parts:
+    """Say what will run, in which environment and on which targets."""
+    environment = plain(home.overview.project.environment)
+    where = (f" in {environment}" if environment else "", "warning")
+    return [(subject, "bold"), where, (f" on {join_names(list(names))}", "")]
+
+
+def _note(home: Session, playbook: str) -> str:
+    report = home.reports.get(playbook)
+    if report and report.errors:
+        return pluralize(len(report.errors), "error")
+    return shlex.join(_flags(home, playbook)) or (report.name if report else "")
+
+
+def _flags(home: Session, playbook: str) -> list[str]:
+    tags = home.choices.tags.get(playbook, ())
+    variables = home.choices.variables.get(playbook, ())
+    return [
+        *(f"--skip-tags={tag[1:]}" if tag[0] == "!" else f"--tags={tag}" for tag in tags),
+        *(f"--var={text}" if "=" in text else f"--secret-var={text}" for text in variables),
+    ]
+
+
+def _start(home: Session, verb: Verb, playbook: str, names: Sequence[str]) -> None:
+    """Start the run. An apply shows its command line and waits for a confirmation."""
+    app, path = home.app, display_path(playbook)
+    path = f"./{path}" if path.startswith("-") else path
+    command = [*_COMMANDS[verb], path, *home.target_args(names), *_flags(home, playbook)]
+    if verb != "apply":
+        app.start_run(command)
+        return
+    line = shlex.join(["preflight", *command])
+    shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
+    scope = scope_line(home, home.playbook_label(playbook), names)
+    answers = [
+        # Not "a": a repeated key press must not confirm.
+        Answer("y", f"Apply to {pluralize(len(names), 'target')}", lambda: app.start_run(command)),
+        Answer("c", "Copy the command", lambda: copy(app, line, home.folder / ".preflight")),
+    ]
+    ChoiceDialog("Apply", [scope, [], [("$ ", "muted"), (shown, "in")]], *answers).open(app)

@@ -1,0 +1,146 @@
+"""The preview of a target: why it has its status, its pending diff, its runs and its screen."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from textual.app import ComposeResult
+from textual.containers import Vertical
+
+from preflight.engine.findings import PendingTask
+from preflight.engine.status import TargetStatus, pending_changes
+from preflight.engine.target_history import Result
+from preflight.events import Change, status_word
+from preflight_tui.console.home.session import Session
+from preflight_tui.console.panes.list_pane import ListPane
+from preflight_tui.console.panes.picture import Picture, Pixels, read_pixels
+from preflight_tui.views import fleet
+from preflight_tui.views.diff import diff_lines
+from preflight_tui.views.parts import Parts
+from preflight_tui.views.sanitize import one_line, plain
+
+_SETTLE_S = 0.08  # moving through the list reads no files
+_MAX_DIFF_LINES = 300
+_MAX_RUNS = 5
+
+
+class Evidence(NamedTuple):
+    """What has to be read from files. ``caption`` is empty without a screenshot."""
+
+    changes: dict[PendingTask, list[Change]] = {}  # noqa: RUF012  # never modified
+    caption: str = ""
+    pixels: Pixels = ()
+
+
+def read_evidence(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Evidence:
+    """Read a target's pending diffs, and its screenshot for an area of ``picture`` cells."""
+    from preflight.engine.screenshots.gallery import Gallery  # not needed for the first paint
+
+    changes, gallery = pending_changes(home.folder, status), Gallery.of_project(home.folder)
+    shot = gallery.read().get(status.host.name) if all(picture) else None
+    if shot is None:
+        return Evidence(changes)
+    pixels: Pixels = ()
+    if not shot.error and not home.app.options.ascii and "NO_COLOR" not in os.environ:
+        with suppress(ImportError, OSError, SyntaxError, ValueError):  # a bundle has no Pillow
+            pixels = read_pixels(gallery.image_path(status.host.name), *picture)
+    age = fleet.format_age(shot.taken_at, home.now())
+    return Evidence(changes, f"{one_line(shot.summary)} ({age})", pixels)
+
+
+class Preview(Vertical):
+    """Shows the details at once, and adds what it reads in the background."""
+
+    DEFAULT_CSS = """
+    Preview #history { height: auto; }
+    Preview #history, Preview Picture { display: none; }
+    """
+
+    def __init__(self, detail: ListPane) -> None:
+        super().__init__()
+        self._detail = detail
+        self._history = ListPane(selectable=True, wrap=False, id="history")
+        self._picture = Picture()
+        self._status: TargetStatus | None = None
+        self._evidence = Evidence()
+        self._read_for: object = None
+
+    def compose(self) -> ComposeResult:
+        yield from (self._detail, self._history, self._picture)
+
+    def run_at(self, line: int) -> Result | None:
+        """Return the run on a line of the history."""
+        results = self._status.history.results if self._status else []
+        return results[line] if line < len(results) else None
+
+    def show_message(self, message: str) -> None:
+        """Show a message in place of a target."""
+        self._status = self._read_for = None
+        self._history.display = self._picture.display = False
+        self._detail.frame("")
+        self._detail.show([[(message, "muted")]])
+
+    def show(self, home: Session, status: TargetStatus, side_width: int) -> None:
+        """Show a target. Its runs and screen appear only beside the list, in ``side_width``."""
+        previous, self._status = self._status, status
+        if previous is None or previous.host.name != status.host.name:
+            self._evidence = Evidence()
+            self._detail.action_edge(-1)
+        picture = (max(0, side_width - 2), home.app.size.height // 3)
+        if self._read_for != (status, picture, home.gallery_version):
+            self._read_for = status, picture, home.gallery_version
+
+            async def read() -> None:
+                await asyncio.sleep(_SETTLE_S)
+                evidence = await asyncio.to_thread(read_evidence, home, status, picture)
+                if self._status == status and evidence != self._evidence:
+                    self._evidence = evidence
+                    self.show(home, status, side_width)
+
+            self.run_worker(read, exclusive=True)
+        now, evidence = home.now(), self._evidence
+        self._detail.frame(title_of(status))
+        self._detail.show([*fleet.summary_lines(status, now), *_diffs(status, evidence)])
+        results = status.history.results[:_MAX_RUNS]
+        self._history.display = bool(side_width and results)
+        self._history.frame("Recent runs")
+        self._history.show([_run_line(status, result, now) for result in results])
+        self._picture.display = bool(side_width and evidence.caption)
+        self._picture.frame("Last screenshot", evidence.caption)
+        self._picture.show(evidence.pixels)
+
+
+def title_of(status: TargetStatus) -> str:
+    """Return a target's name, address, system and groups."""
+    host = status.host
+    fields = host.name, f"{host.transport} {host.address}", status.system, ", ".join(host.groups)
+    return plain(" · ".join(filter(None, fields)))
+
+
+def _diffs(status: TargetStatus, evidence: Evidence) -> list[Parts]:
+    lines: list[Parts] = []
+    for task in status.assessment.pending if status.assessment else ():
+        if (changes := evidence.changes.get(task)) and len(lines) <= _MAX_DIFF_LINES:
+            lines += [[], [(plain(task.name), "title")], *diff_lines(changes)[:-1]]
+    if len(lines) > _MAX_DIFF_LINES:
+        return [*lines[:_MAX_DIFF_LINES], [("A review shows the rest.", "muted")]]
+    return lines
+
+
+def _run_line(status: TargetStatus, result: Result, now: float) -> Parts:
+    changed = f"{result.changed} {status_word('changed', dry_run=result.mode == 'check')}"
+    outcome = (changed, "would") if result.changed else ("no changes", "ok")
+    if result.run_id == status.active_run:
+        outcome = ("running", "applying")
+    elif result.status != "ok":
+        outcome = (plain(result.status), "cancelled" if result.status == "cancelled" else "error")
+    return [
+        (f"{fleet.format_age(result.at, now):>3}  ", "muted"),
+        (f"{plain(result.mode):<7}", ""),
+        (f"{outcome[0]:<16}", outcome[1]),
+        (plain(Path(result.playbook).as_posix()), "muted"),
+    ]

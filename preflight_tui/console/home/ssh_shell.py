@@ -1,0 +1,35 @@
+"""The child process of an interactive shell. It holds the login's secrets, the console does not."""
+
+from __future__ import annotations
+
+import asyncio
+import getpass
+import sys
+from contextlib import suppress
+from pathlib import Path
+
+from preflight.engine.queries import resolve_hosts
+from preflight.errors import ConfigError, PreflightError
+from preflight.project.inventory.loader import find_project
+from preflight.targets.ssh.interactive import run_shell
+from preflight_tui.views.sanitize import one_line
+
+
+def _say(text: str) -> None:
+    print(one_line(text), file=sys.stderr, flush=True)  # noqa: T201  # the UI is suspended
+
+
+def main(selector: str) -> None:
+    """Run a shell on a target. An error stays on the screen until the operator has read it."""
+    with suppress(KeyboardInterrupt, EOFError):
+        try:
+            (host,) = resolve_hosts(find_project(Path.cwd()), [selector], getpass.getpass)
+            _say(f"Shell on {host.name}. To return to the console, type exit, or ~. if it hangs.")
+            asyncio.run(run_shell(host, _say))
+        except (ConfigError, PreflightError) as exc:
+            _say(str(exc))
+            input("Press Enter to return to the console.")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])
