@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from textual.pilot import Pilot
+from textual.worker import Worker
 
 from preflight.modules import BUILTINS
 from preflight_tui.console.actions.output import visible_log
@@ -23,6 +24,7 @@ from preflight_tui.demo.scenes import SCENES
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
 from screenshots.home_scenes import HOME_SCENES, FixedHome
+from tests.support.waiting import eventually
 from tests.tui.pilot import DeterministicPilot
 
 Size = tuple[int, int]
@@ -43,7 +45,12 @@ class Shot(NamedTuple):
 
 
 SHOTS: dict[str, Shot] = {
-    "home": Shot("museum", (108, 30), ("down", "down"), published=True),
+    "home": Shot("museum", (150, 36), ("down", "down"), published=True),
+    "home-wide": Shot("museum", (160, 45), ("s",)),
+    "home-actions": Shot("museum", SMALL, ("space", "down", "space", "x")),
+    "home-pick": Shot("museum", SMALL, ("2", "t", "down", "space", "down", "down", "space")),
+    "home-palette": Shot("museum", SMALL, ("colon", *"site"), published=True),
+    "home-help": Shot("museum", SMALL, ("question_mark",)),
     "home-small": Shot("museum", SMALL, ("s", "space", "down")),
     "home-target": Shot("museum", SMALL, ("down", "down", "enter")),
     "home-playbooks": Shot("museum", SMALL, ("2",)),
@@ -123,6 +130,11 @@ def create_app(shot: Shot) -> ConsoleApp:
     return ConsoleApp(RunSource(Bridge(store, feed, feed.record)), options)
 
 
+def _is_loading(worker: Worker[object]) -> bool:
+    """Return whether a worker is filling the preview or the palette."""
+    return worker.node is not worker.node.app
+
+
 async def capture(pilot: Pilot[int], shot: Shot) -> str:
     """Press the shot's keys and return the screen as SVG."""
     app = pilot.app
@@ -134,6 +146,7 @@ async def capture(pilot: Pilot[int], shot: Shot) -> str:
             if (output := visible_log(app)) is not None:
                 output.advance(lambda: True)  # finish searching, however long it takes
             app.paint(None)
+        await eventually(lambda: not any(map(_is_loading, app.workers)))
         await pilot.pause()
     return app.export_screenshot(title="preflight-tui")
 

@@ -2,7 +2,8 @@
 
 The project's records are copies of one real check, multiplied to all targets. First paint is timed
 from the start of ``preflight-tui`` until the status is on the terminal, in turns with an empty
-project. CPU time covers all threads of the launcher and the console.
+project. CPU time covers all threads of the launcher and the console. Opening a run is timed
+from Enter until its result is on the terminal, for a run on ``_RUN_TARGETS`` targets.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from preflight.events.last_seen import last_seen_path
 from tests.tui.terminal import PYTHON, Pty
 
 _STARTS, _KEYS, _IDLE_S = 7, 40, 10.0
+_RUN_TARGETS = 200
 
 
 def _command(folder: Path, *args: str) -> None:
@@ -83,6 +85,20 @@ def _first_paint(folder: Path, text: str) -> float:
         return _time_until(terminal, "", text)
 
 
+def _open_runs(folder: Path) -> list[float]:
+    """Open different runs in turn, because the console keeps the last one."""
+    times: list[float] = []
+    with _home(folder) as terminal:
+        _time_until(terminal, "", "would change")
+        _time_until(terminal, "4", "Runs (")
+        for _ in range(_STARTS):
+            _drain(terminal, 2)
+            times.append(_time_until(terminal, "\r", "FINISHED"))
+            _drain(terminal, 0.5)
+            _time_until(terminal, "Hj", "Runs (")
+    return times
+
+
 def _cpu_s(launcher: int) -> float:
     children = subprocess.check_output(["pgrep", "-P", str(launcher)], text=True).split()
     tasks = [task for pid in (launcher, *children) for task in Path(f"/proc/{pid}/task").iterdir()]
@@ -123,7 +139,12 @@ def main(targets: int = 1000, runs: int = 100) -> int:
             before = _cpu_s(terminal.process.pid)
             _drain(terminal, _IDLE_S)
             idle = (_cpu_s(terminal.process.pid) - before) / _IDLE_S * 100
+    with tempfile.TemporaryDirectory() as third:
+        _write_fleet(Path(third), min(targets, _RUN_TARGETS), _STARTS)
+        openings = _open_runs(Path(third))
+    print("opening a run, ms:", *(f"{seconds * 1000:.0f}" for seconds in openings))
     figures = [
+        ("opening a finished run from home, ms", statistics.median(openings) * 1000, 200),
         ("first paint, times that of an empty project", fleet_s / empty_s, 1.5),
         ("key to paint at p95, ms", statistics.quantiles(latencies, n=20)[-1] * 1000, 100),
         ("idle CPU, % of a core", idle, 1),

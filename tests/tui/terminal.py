@@ -146,6 +146,23 @@ class Tmux:
         """Press keys, by their tmux names."""
         self._command("send-keys", *keys)
 
+    def click(self, text: str) -> None:
+        """Wait for a text, and click its last occurrence as a terminal would report it."""
+        lines: list[str] = []
+
+        def shown() -> bool:
+            lines[:] = self.text.splitlines()
+            return any(text in line for line in lines)
+
+        until(shown, lambda: f"{text!r} not in\n{self.text}")
+        row = max(number for number, line in enumerate(lines) if text in line)
+        report = f"\x1b[<0;{lines[row].rindex(text) + 1};{row + 1}"
+        self._command("send-keys", "-H", *f"{report}M{report}m".encode().hex(" ").split())
+
+    def copy_output_to(self, path: Path) -> None:
+        """Write every byte that the terminal receives to a file."""
+        self._command("pipe-pane", f"cat > {shlex.quote(str(path))}")
+
     def run(self, line: str) -> None:
         """Type a line and enter."""
         self._command("send-keys", "-l", line)

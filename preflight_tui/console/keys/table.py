@@ -180,7 +180,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.demo", "d", "demo", "run the demo", "welcome"),
     Key("home.init", "i", "init", "create a project", "welcome"),
     Key(
-        "pick.tick", "space", "tick", "tick the entry; for a tag, again skips", "picker", "tick", 1
+        "pick.tick", "space", "tick", "tick; again on a tag: skip it", "picker", "tick", 1
     ),
     Key("pick.accept", "enter", "accept", "take the ticks, or this entry", "picker", "accept", 1),
     Key("pick.cancel", "escape", "dismiss", "keep the previous choice", "picker", "cancel", 1),

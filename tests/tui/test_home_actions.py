@@ -1,0 +1,155 @@
+"""Acting on, previewing and jumping to the things of a project."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.target_table import TargetTable
+from preflight_tui.console.interface import Options
+from preflight_tui.views.cells import cell_width
+from preflight_tui.views.parts import text_of
+from screenshots.home_scenes import FixedHome
+from tests.tui.harness import open_app
+from tests.tui.terminal import PYTHON
+from tests.tui.test_wall import add_screenshot
+
+CONFIG = """\
+inventory:
+  hosts: [{name: alpha, transport: local}, {name: beta, transport: local}]
+"""
+PLAYBOOK = """\
+tasks:
+  - name: Greeting
+    file: {dest: "%s/{{ target.name }}.txt", content: "hello {{ target.name }}"}
+"""
+
+
+@pytest.fixture(autouse=True)
+def _project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("preflight.yml").write_text(CONFIG)
+    Path("site.yml").write_text(PLAYBOOK % tmp_path.as_posix())
+
+
+@pytest.fixture
+def museum():
+    app = FixedHome("museum", Options())
+    app.started = []
+    app.start_run = app.started.append
+    return app
+
+
+async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
+    async with open_app(museum) as ui:
+        await ui.press("down", "c")
+        await ui.sees("Check lobby-02 with", "Spring exhibition", "1 error")
+        await ui.press(*"cont", "enter", "space", "down", "space", "down", "R", "enter")
+        await ui.press("A", "enter")
+        await ui.sees("Apply to 2 targets", "in production on lobby-02, lobby-03")
+        await ui.press("escape", "x", "!", *"df -h", "enter")
+        await ui.sees("df -h in production on lobby-02, lobby-03")
+        await ui.press("y", "S")
+        await ui.sees("A shell needs SSH, and gallery-01 uses winrm.")
+        await ui.press("escape", "F", "z", "enter", "c")
+        await ui.sees("No target is selected.")
+    assert museum.started == [
+        ["check", "content.yml", "-t", "lobby-02"],
+        ["apply", "--review", "site.yml", "-t", "lobby-02,lobby-03"],
+        ["exec", "-t", "lobby-02,lobby-03", "--", "df -h"],
+    ]
+
+
+async def test_targets_and_tags_are_picked_from_lists_by_keys_or_mouse(museum):
+    async with open_app(museum) as ui:
+        await ui.press("2", "t")
+        await ui.click("cinema")
+        await ui.press(*"shop-02", "space")
+        await ui.click("accept")
+        await ui.press("t")
+        await ui.sees("3 ticked")
+        await ui.press("enter", "T", "space", "down", "space", "space")
+        await ui.sees("[x] content", "[!] system")
+        await ui.press("enter", "T", "space", "escape", "c")
+    flags = ["-t", "cinema-01,cinema-02,shop-02", "--tags=content", "--skip-tags=system"]
+    assert museum.started == [["check", "site.yml", *flags]]
+
+
+@pytest.mark.slow
+async def test_a_row_offers_only_its_playbooks_and_runs_doctor_and_scripts():
+    Path("other.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("A")
+        await ui.sees("preflight apply site.yml -t alpha")
+        await ui.press("escape", "D")
+        await ui.sees("Doctor on alpha: passed")
+        await ui.press("escape", "down", "!", *"echo $((6*7))x", "enter", "y")
+        await ui.sees("FINISHED", "beta", "42x")
+        assert len(ui.app.store.grid.rows) == 1
+
+
+@pytest.mark.slow
+async def test_the_preview_shows_the_diff_the_runs_and_the_screenshot():
+    subprocess.run([*PYTHON, "--no-ui", "check", "site.yml"], check=True, capture_output=True)
+    add_screenshot(Path.cwd(), "alpha")
+    async with open_app(ConsoleApp(), (160, 45)) as ui:
+        await ui.sees("+hello alpha", "Recent runs", "1 would change", "Last screenshot", "▀▀▀")
+        await ui.press("down")
+        assert "hello alpha" not in ui.text
+        await ui.sees("+hello beta")
+        assert "Last screenshot" not in ui.text
+        await ui.press("tab", "tab", "enter")
+        await ui.sees("CHECK", "▸beta")
+
+
+@pytest.mark.parametrize("length", [9, 24, 40])
+def test_at_80_columns_names_are_whole_and_empty_columns_vanish(museum, length):
+    targets = [
+        replace(
+            status, host=replace(status.host, name=status.host.name.rjust(length, "x"), groups=[])
+        )
+        for status in museum.home.overview.targets
+    ]
+    table = TargetTable(targets, museum.home.now())
+    table.fit(75)
+    assert "groups" not in text_of(table.heading())
+    for status in targets:
+        row = text_of(table.row(status.host.name, is_marked=False))
+        assert status.host.name in row
+        assert cell_width(row) <= 75
+    assert "none (35m)" in text_of(table.row(targets[0].host.name, is_marked=False))
+
+
+async def test_the_palette_finds_things_by_name(museum):
+    async def jump(text):
+        await ui.press("colon", *text)
+        await ui.press("enter")
+
+    async with open_app(museum) as ui:
+        await jump("")
+        assert museum.is_running
+        await jump("shop")
+        await ui.sees("Targets (2 of 17: group:shop)")
+        await jump("check site")
+        assert museum.started == [["check", "site.yml", "-t", "shop"]]
+        await jump("content.yml")
+        assert museum.screen.selected == "content.yml"
+        await jump("7f3a")
+        assert (museum.at_home, museum.options.run_id) == (False, "7f3a")
+        await jump("gallery-05")
+        await ui.sees("Targets (17)")
+        assert museum.screen.selected == "gallery-05"
+
+
+async def test_the_palette_finds_plugins():
+    Path("plugins").mkdir()
+    for name in ("beamer", "lights"):
+        Path(f"plugins/preflight-plugin-{name}").touch(mode=0o755)
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("colon", *"lights")
+        await ui.press("enter")
+        assert ui.app.screen.selected.endswith("lights")

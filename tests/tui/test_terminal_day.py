@@ -1,0 +1,104 @@
+"""A technician's round in tmux, on a real SSH server, by keys and by mouse."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.support.waiting import wait_until
+from tests.tui.terminal import PYTHON, Tmux, record, tmux
+
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")]
+
+LEAVE_ALTERNATE_SCREEN = b"\x1b[?1049l"
+PLAYBOOK = """\
+tasks:
+  - name: Greeting
+    file: {dest: "%s", content: hello}
+  - name: Slow task
+    shell: {cmd: sh, args: [-c, 'echo "waiting $((6*7))"; exec sleep 300']}
+"""
+
+
+def write_inventory(folder: Path, server, **fields: object) -> None:
+    host = {
+        "name": "kiosk",
+        "address": server.address,
+        "port": server.port,
+        "username": server.me,
+        "private_key": str(server.key_file),
+        "known_hosts_file": str(server.known_hosts()),
+        "ssh_config": False,
+    }
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host | fields]}}))
+
+
+def start(terminal: Tmux, tmp_path: Path) -> None:
+    terminal.start(["env", f"HOME={tmp_path}", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
+
+
+@pytest.mark.parametrize("size", [(80, 24), (160, 45)], ids=["80x24", "160x45"])
+@pytest.mark.parametrize("device", ["keys", "mouse"])
+def test_check_review_apply_cancel_and_return(tmp_path, servers, size, device):
+    folder, greeting, output = tmp_path / "museum", tmp_path / "greeting", tmp_path / "output"
+    folder.mkdir()
+    write_inventory(folder, servers.get())
+    (folder / "site.yml").write_text(PLAYBOOK % greeting)
+    with tmux(folder, size) as terminal:
+
+        def step(keys: str, clicks: list[str], *texts: str) -> None:
+            if device == "keys":
+                terminal.keys(*keys.split())
+            for text in clicks if device == "mouse" else ():
+                terminal.click(text)
+            terminal.sees(*texts)
+
+        terminal.copy_output_to(output)
+        start(terminal, tmp_path)
+        terminal.sees("Targets (1)")
+        step("Space", ["␣ mark"], "1 marked")
+        step("c", ["c check"], "CHECK", "FINISHED")
+        step("H", ["Home"], "1 marked", "1 drifted")
+        assert not greeting.exists()
+        step("R", ["R review"], "What would change", "␣ select")
+        step("a Enter", ["a all", "⏎ apply"], "Apply them")
+        step("y", ["Apply them", "▸ a y"], "APPLY", "waiting 42")
+        assert greeting.read_text() == "hello"
+        step("c", ["c cancel"], "Keep running")
+        step("y", ["Cancel this task", "▸ c y"], "CANCELLED")
+        step("H", ["Home"], "Targets (1)", "1 marked", "cancelled")
+        assert LEAVE_ALTERNATE_SCREEN not in output.read_bytes()
+        step("q", ["q quit"], "exit code 130")
+        wait_until(lambda: LEAVE_ALTERNATE_SCREEN in output.read_bytes())
+        terminal.assert_restored()
+    assert record(folder)[-1]["status"] == "cancelled"
+
+
+def test_the_shell_gets_the_terminal_and_returns_it(tmp_path, servers):
+    write_inventory(tmp_path, servers.get())
+    with tmux(tmp_path, (80, 24)) as terminal:
+        start(terminal, tmp_path)
+        terminal.sees("Targets (1)")
+        for farewell in ("exit", "~."):
+            terminal.keys("S")
+            terminal.sees("Shell on kiosk")
+            terminal.run("clear; echo ${SSH_TTY:+remote} $(stty size); sleep 300")
+            terminal.sees("remote 24 80")
+            terminal.keys("C-c")
+            terminal.run("clear; echo interrupted $((6*7))")
+            terminal.sees("interrupted 42")
+            terminal.run("exit") if farewell == "exit" else terminal.keys("~", ".")
+            terminal.sees("Targets (1)")
+        (tmp_path / "empty").touch()
+        unknown = {"known_hosts_file": str(tmp_path / "empty"), "host_key_policy": "strict"}
+        write_inventory(tmp_path, servers.get(), **unknown)
+        terminal.keys("S")
+        terminal.sees("host key", "Press Enter to return")
+        terminal.keys("Enter")
+        terminal.sees("Targets (1)")
+        terminal.keys("q")
+        terminal.sees("exit code 0")
+        terminal.assert_restored()
