@@ -11,7 +11,7 @@ from preflight.engine.findings import Assessment, Cause, Gap, PendingTask
 from preflight.engine.status import TargetStatus
 from preflight.engine.target_history import Result, TargetHistory
 from preflight.errors import Problem
-from preflight.events import Counts, RunFinished, RunStarted, TargetCounts, TargetInfo
+from preflight.events import Change, Counts, RunFinished, RunStarted, TargetCounts, TargetInfo
 from preflight.events.history import PastRun
 from preflight.events.last_seen import Sighting
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
@@ -24,7 +24,9 @@ from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home import tabs
 from preflight_tui.console.home.model import Overview
 from preflight_tui.console.home.plugins import ProjectPluginsScreen
+from preflight_tui.console.home.preview import Evidence
 from preflight_tui.console.home.session import Session
+from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.home.validation import Finding, Report
 from preflight_tui.console.interface import Options
 
@@ -148,6 +150,41 @@ class _FixedPlugins(ProjectPluginsScreen):
         return Discovery(directories=[], plugins=plugins, skipped=[])
 
 
+_CHANGES = {
+    _TASKS[2]: [Change(path="C:\\Kiosk\\slides\\04-spring.png", after="1.2 MB")],
+    _TASKS[3]: [
+        Change(
+            path="C:\\Kiosk\\player.ini",
+            before="[player]\npage=winter.html\nvolume=40\n",
+            after="[player]\npage=spring.html\nvolume=40\n",
+        )
+    ],
+}
+
+
+def _evidence(_home: Session, status: TargetStatus, picture: tuple[int, int]) -> Evidence:
+    """Return fixed diffs, and a slide with a title bar and three tiles."""
+    height = picture[1] * 2
+    width = min(picture[0], height * 16 // 9)
+
+    def colour(x: int, y: int) -> str:
+        tile, within = divmod(x * 3 * 8 // width, 8)
+        if height * 3 // 8 <= y < height * 7 // 8 and 0 < within < 7:
+            return ("d9822b", "3d9970", "8e6bbf")[tile]
+        return "f4efe6" if y >= height // 4 else "1f3a5f"
+
+    rows = ("".join(colour(x, y) for x in range(width)) for y in range(height))
+    pending = status.assessment.pending if status.assessment else []
+    changes = {task: _CHANGES[task.name] for task in pending}
+    return Evidence(changes, "1920x1080 (4m)", tuple(map(bytes.fromhex, rows)))
+
+
+def _fixed_targets() -> TargetsScreen:
+    screen = TargetsScreen()
+    screen.preview.read_evidence = _evidence
+    return screen
+
+
 class _FixedSession(Session):
     async def reload(self, *, force: bool = True) -> None:
         """Keep the scene."""
@@ -162,5 +199,5 @@ class FixedHome(ConsoleApp):
 
     def __init__(self, scene: str, options: Options) -> None:
         super().__init__(None, options)
-        screens = {**tabs.SCREENS, "plugins": _FixedPlugins}
+        screens = {**tabs.SCREENS, "plugins": _FixedPlugins, "targets": _fixed_targets}
         self.home = _FixedSession(self, self.jobs, HOME_SCENES[scene](), screens, _NOW.timestamp)

@@ -9,7 +9,10 @@ from textual.app import App
 
 from preflight_tui.console.gc_scheduler import GcScheduler
 from preflight_tui.console.textual_adapter import AppAdapter
+from tests.support.ssh_fixtures import servers
 from tests.tui.harness import Opener, open_console
+
+__all__ = ["servers"]
 
 
 @pytest.fixture

@@ -14,7 +14,6 @@ from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import SECTIONS, TABLE, bound_actions, key_name, section_of
 
 _MAX_HITS = 30
-_HAS_ALL_WORDS = 1000.0  # above any score of Textual's fuzzy match
 
 
 class Command(NamedTuple):
@@ -79,12 +78,11 @@ class Commands(Provider):
     async def search(self, query: str) -> Hits:
         if self._named is None:
             self._named = await cast("HasNames", console(self.screen)).named_commands()
-        matcher, query = self.matcher(query), query.lower()
-        scored = [(_score(command, query), command) for command in self._named]
-        scored += [
-            (_score(command, query) or matcher.match(command.text), command)
-            for command in self._actions()
-        ]
+        actions = self._actions()
+        scored = [(_score(command, query.lower()), command) for command in self._named + actions]
+        if not any(score for score, _ in scored):  # an abbreviation, perhaps
+            matcher = self.matcher(query)
+            scored = [(matcher.match(command.text), command) for command in actions]
         best = nlargest(_MAX_HITS, (pair for pair in scored if pair[0]), key=lambda pair: pair[0])
         for rank, (_, command) in enumerate(best):
             yield Hit(_MAX_HITS - rank, command.label, command.run, command.text)
@@ -96,4 +94,4 @@ def _score(command: Command, query: str) -> float:
     searched = f"{text} {command.note.lower()}"
     if not all(word in searched for word in query.split()):
         return 0
-    return _HAS_ALL_WORDS + (text == query) + text.startswith(query) + (query in text)
+    return 1.0 + (text == query) + text.startswith(query) + (query in text)

@@ -53,8 +53,10 @@ def _playbooks(home: Session) -> Iterator[Command]:
     for path in map(str, home.overview.playbooks):
         name = home.playbook_label(path)
         yield Command(name, partial(_go, home, "playbooks", path), "playbook")
-        # Without a report, the playbook's own targets are not known yet.
-        scope = f"on {describe_targets(chosen_for(home, path))}" if path in home.reports else ""
+        names = chosen_for(home, path)
+        scope = f"on {describe_targets(names)}"
+        if path not in home.reports and len(names) > 1:  # its own targets are not known yet
+            scope = f"on up to {len(names)} targets"
         for verb in get_args(Verb):
             yield Command(f"{verb} {name}", partial(run_playbook, home, verb, path), scope)
 

@@ -62,6 +62,7 @@ class Preview(Vertical):
 
     def __init__(self, detail: ListPane) -> None:
         super().__init__()
+        self.read_evidence = read_evidence
         self._detail = detail
         self._history = ListPane(selectable=True, wrap=False, id="history")
         self._picture = Picture()
@@ -90,13 +91,13 @@ class Preview(Vertical):
         if previous is None or previous.host.name != status.host.name:
             self._evidence = Evidence()
             self._detail.action_edge(-1)
-        picture = (max(0, side_width - 2), home.app.size.height // 3)
+        picture = (max(0, side_width - 2), home.app.size.height // 4)
         if self._read_for != (status, picture, home.gallery_version):
             self._read_for = status, picture, home.gallery_version
 
             async def read() -> None:
                 await asyncio.sleep(_SETTLE_S)
-                evidence = await asyncio.to_thread(read_evidence, home, status, picture)
+                evidence = await asyncio.to_thread(self.read_evidence, home, status, picture)
                 if self._status == status and evidence != self._evidence:
                     self._evidence = evidence
                     self.show(home, status, side_width)

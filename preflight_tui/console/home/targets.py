@@ -43,8 +43,8 @@ class TargetsScreen(HomeScreen):
         "home.apply_target": "apply",
         "home.actions": "more",
         "run.mark": "mark",
-        "home.refresh": "refresh",
         "run.filter": "filter",
+        "home.refresh": "refresh",
         "nav.open": "details",
         "home.screens": "screens",
         "home.add": "add",
@@ -62,13 +62,13 @@ class TargetsScreen(HomeScreen):
     def __init__(self) -> None:
         super().__init__()
         self._listed: dict[str, TargetStatus] = {}
-        self._preview = Preview(self.detail)
+        self.preview = Preview(self.detail)
         self._table = TargetTable([], 0)
         self._table_for: object = None
         self._side_width = 0
 
     def body(self) -> Iterable[Widget]:
-        return self.list_pane, self._preview
+        return self.list_pane, self.preview
 
     def show_list(self) -> None:
         """Show the targets that pass the filter. Only visible rows are formatted."""
@@ -106,12 +106,12 @@ class TargetsScreen(HomeScreen):
     def show_detail(self) -> None:
         """Explain the selected row."""
         if (status := self._listed.get(self.selected)) is not None:
-            self._preview.show(self.home, status, self._side_width)
+            self.preview.show(self.home, status, self._side_width)
             return
         message = f"The inventory has no hosts. {self.key('home.add')} adds a machine."
         if self.home.overview.targets:
             message = f"No target matches. {self.key('nav.back')} clears the filter."
-        self._preview.show_message(message)
+        self.preview.show_message(message)
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Show the selected target's variables, facts and history, or one of its runs."""
@@ -123,7 +123,7 @@ class TargetsScreen(HomeScreen):
             self.home.app.push_screen(TextDialog(title_of(status), lines, indent=11))
 
     def _open_run(self, line: int) -> None:
-        result = self._preview.run_at(line)
+        result = self.preview.run_at(line)
         for run, _ in self.home.overview.runs:
             if result is not None and run.run_id == result.run_id:
                 self.home.app.show_run(run.folder, self.selected)

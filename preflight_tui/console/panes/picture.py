@@ -54,4 +54,4 @@ class Picture(Pane):
             for at in range(0, len(top), 3)
         ]
         margin = Segment(" " * ((width - len(cells)) // 2), blank)
-        return Strip([margin, *cells]).adjust_cell_length(width, blank)
+        return Strip([margin, *cells]).adjust_cell_length(width, blank).simplify()

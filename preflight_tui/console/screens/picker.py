@@ -107,8 +107,8 @@ class Picker(Dialog["list[str] | None"]):
         empty = "Enter uses the text as typed." if self._is_multiple else "Nothing matches."
         lines = LazyLines(len(listed), lambda at: self._line(listed[at]))
         self._list.show(lines if listed else [[(empty, "muted")]], selected)
-        count = f"{len(self._ticked)} ticked" if self._ticked else ""
-        self.query_one("#box").border_subtitle = count
+        ticks = f", {len(self._ticked)} ticked" if self._ticked else ""
+        self.query_one("#box").border_subtitle = f"{len(listed)} listed{ticks}"
 
     def _line(self, choice: Choice) -> Parts:
         box = ("[x] ", "ok") if choice.value in self._ticked else ("[ ] ", "muted")
