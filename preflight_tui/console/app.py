@@ -171,13 +171,13 @@ class ConsoleApp(RunConsole):
         self.switch_screen(screen)  # pyright: ignore  # untyped in Textual
         self.paint(None)
 
-    def action_back(self) -> None:
+    def action_step_back(self) -> None:
         if self.at_home:
             self.home.back()
         elif _STARTING in self.jobs.activities:
             self.jobs.stop(_STARTING)
         else:
-            super().action_back()
+            super().action_step_back()
 
     def action_help(self) -> None:
         """Show the keys, beginning with those of the current screen or dialog."""
@@ -201,7 +201,7 @@ class ConsoleApp(RunConsole):
         """Handle Ctrl-C: stop background work, or else quit or cancel the displayed run."""
         is_working = self.jobs.activities if self.at_home else _STARTING in self.jobs.activities
         if is_working and isinstance(self.screen, BaseScreen):
-            self.action_back()
+            self.action_step_back()
         elif self.at_home:
             self.finish()
         else:

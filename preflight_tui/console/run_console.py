@@ -358,7 +358,7 @@ class RunConsole(BaseApp, Console):
         if not (isinstance(self.screen, ConsoleScreen) and name == self.screen.TAB):
             self.switch_screen(self.named_screen(name))  # pyright: ignore  # untyped in Textual
 
-    def action_back(self) -> None:
+    def action_step_back(self) -> None:
         """Undo the current search, filter, marks or zoom, or else return to the run screen."""
         view = output.visible_log(self)
         if view is not None and view.find is not None:

@@ -144,7 +144,7 @@ class AppAdapter(App[int]):
 
     def forget_screen(self, name: str) -> None:
         """Uninstall a screen even if it is displayed, so that it is removed when it is replaced."""
-        del self._installed_screens[name]
+        del self._installed_screens[name]  # pyright: ignore[reportUnknownMemberType]
 
     def toggle_mouse(self) -> bool:
         """Toggle mouse reporting and return whether it is now on. This survives a suspend."""

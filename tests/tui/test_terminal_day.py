@@ -42,15 +42,16 @@ def start(terminal: Tmux, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)], ids=["80x24", "160x45"])
 @pytest.mark.parametrize("device", ["keys", "mouse"])
-def test_check_review_apply_cancel_and_return(tmp_path, servers, size, device):
+def test_add_check_review_apply_cancel_and_return(tmp_path, servers, size, device):
     folder, greeting, output = tmp_path / "museum", tmp_path / "greeting", tmp_path / "output"
     folder.mkdir()
-    write_inventory(folder, servers.get())
+    server = servers.get()
+    (folder / "preflight.yml").write_text("project: museum\n")
     (folder / "site.yml").write_text(PLAYBOOK % greeting)
     with tmux(folder, size) as terminal:
 
         def step(keys: str, clicks: list[str], *texts: str) -> None:
-            if device == "keys":
+            if device == "keys" and keys:
                 terminal.keys(*keys.split())
             for text in clicks if device == "mouse" else ():
                 terminal.click(text)
@@ -59,6 +60,16 @@ def test_check_review_apply_cancel_and_return(tmp_path, servers, size, device):
         terminal.copy_output_to(output)
         start(terminal, tmp_path)
         terminal.sees("Targets (1)")
+        step("n", ["n add"], "Add machine")
+        address = f"{server.address}:{server.port}"
+        values = {"Address": address, "Name": "kiosk", "Connection": "", "User": server.me}
+        for label, value in (values | {"Password": "", "Key file": str(server.key_file)}).items():
+            step("" if label == "Address" else "Tab", [label])
+            terminal.keys("-l", value)
+            terminal.sees(value[-8:])
+        step("C-s", ["Connect "], "New host key", "SHA256:")
+        step("y", ["Trust this key", "▸ y"], "kiosk is ready")
+        step("y", ["Add kiosk to", "▸ a y"], "Added kiosk")
         step("Space", ["␣ mark"], "1 marked")
         step("c", ["c check"], "CHECK", "FINISHED")
         step("H", ["Home"], "1 marked", "1 drifted")

@@ -18,7 +18,7 @@ from preflight_tui.console.home.launch import describe_targets, run_on_targets, 
 from preflight_tui.console.home.preview import Preview, title_of
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_table import TargetTable
-from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, TextDialog
 from preflight_tui.views import fleet
@@ -45,9 +45,9 @@ class TargetsScreen(HomeScreen):
         "run.mark": "mark",
         "run.filter": "filter",
         "home.refresh": "refresh",
+        "home.add": "add",
         "nav.open": "details",
         "home.screens": "screens",
-        "home.add": "add",
         "home.wake": "wake",
         "home.sort": "sort",
         "home.edit": "edit",
@@ -66,6 +66,11 @@ class TargetsScreen(HomeScreen):
         self._table = TargetTable([], 0)
         self._table_for: object = None
         self._side_width = 0
+
+    def hints(self) -> list[Key]:
+        if self.home.overview.project.hosts:
+            return super().hints()
+        return [key._replace(rank=0) if key.id == "home.add" else key for key in super().hints()]
 
     def body(self) -> Iterable[Widget]:
         return self.list_pane, self.preview
@@ -148,6 +153,7 @@ class TargetsScreen(HomeScreen):
             ("run.command", "Run a script", self.action_command),
             ("home.doctor", "Doctor: diagnose the connection", self.action_doctor),
             ("home.shell", f"Open a shell on {plain(self.selected)}", self.action_shell),
+            ("home.add", "Add another machine", self.action_add_machine),
         ]
         answers = [Answer(self.key(name), text, action) for name, text, action in entries]
 

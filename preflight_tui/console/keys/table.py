@@ -40,7 +40,7 @@ TABLE: tuple[Key, ...] = (
         "review.apply", "enter", "apply", "apply the selected changes (asks)", "review", "apply", 0
     ),
     Key("nav.open", "enter", "open", "open, or go to the next pane", "matrix list", "open", 2),
-    Key("nav.back", "escape", "back", "back; never quits", "away home", "back", 1),
+    Key("nav.back", "escape", "step_back", "back; never quits", "away home", "back", 1),
     Key("nav.next", "tab", "focus_next", "next pane", "app home", "pane", 6),
     Key("nav.previous", "shift+tab", "focus_previous", "previous pane", "app home"),
     Key("find.open", "slash", "find", "find in the output", "output", "find", 3),

@@ -26,6 +26,9 @@ class _Screen(asyncssh.SSHClientSession[bytes]):
     def __init__(self) -> None:
         self.closed = asyncio.Event()
 
+    def connection_made(self, chan: asyncssh.SSHClientChannel[bytes]) -> None:
+        self.channel = chan
+
     def data_received(self, data: bytes, datatype: int | None) -> None:
         sys.stdout.buffer.write(data)
         sys.stdout.buffer.flush()
@@ -54,7 +57,7 @@ async def _relay(connection: Connection) -> None:
     screen, size, loop = _Screen(), shutil.get_terminal_size(), asyncio.get_running_loop()
     try:
         async with asyncio.timeout(connection.endpoint.timeout):
-            channel, _ = await connection.ssh.create_session(  # pyright: ignore[reportUnknownMemberType]
+            await connection.ssh.create_session(  # pyright: ignore[reportUnknownMemberType]
                 lambda: screen,
                 encoding=None,
                 request_pty="force",
@@ -64,6 +67,7 @@ async def _relay(connection: Connection) -> None:
     except (OSError, asyncssh.Error) as exc:
         raise TargetError(f"the server started no shell: {describe_error(exc)}") from exc
     connection.confirm_login()
+    channel = screen.channel
 
     def send(data: bytes) -> None:
         with suppress(BrokenPipeError):
