@@ -146,8 +146,8 @@ class Tmux:
         """Press keys, by their tmux names."""
         self._command("send-keys", *keys)
 
-    def click(self, text: str) -> None:
-        """Wait for a text, and click its last occurrence as a terminal would report it."""
+    def click(self, text: str, right: int = 0) -> None:
+        """Wait for a text, and click its last occurrence, or ``right`` cells beside its start."""
         lines: list[str] = []
 
         def shown() -> bool:
@@ -156,7 +156,7 @@ class Tmux:
 
         until(shown, lambda: f"{text!r} not in\n{self.text}")
         row = max(number for number, line in enumerate(lines) if text in line)
-        report = f"\x1b[<0;{lines[row].rindex(text) + 1};{row + 1}"
+        report = f"\x1b[<0;{lines[row].rindex(text) + right + 1};{row + 1}"
         self._command("send-keys", "-H", *f"{report}M{report}m".encode().hex(" ").split())
 
     def copy_output_to(self, path: Path) -> None:

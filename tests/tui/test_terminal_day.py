@@ -51,7 +51,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, size, devic
     with tmux(folder, size) as terminal:
 
         def step(keys: str, clicks: list[str], *texts: str) -> None:
-            if device == "keys" and keys:
+            if device == "keys":
                 terminal.keys(*keys.split())
             for text in clicks if device == "mouse" else ():
                 terminal.click(text)
@@ -64,7 +64,10 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, size, devic
         address = f"{server.address}:{server.port}"
         values = {"Address": address, "Name": "kiosk", "Connection": "", "User": server.me}
         for label, value in (values | {"Password": "", "Key file": str(server.key_file)}).items():
-            step("" if label == "Address" else "Tab", [label])
+            if device == "mouse":
+                terminal.click(label, right=20)
+            elif label != "Address":
+                terminal.keys("Tab")
             terminal.keys("-l", value)
             terminal.sees(value[-8:])
         step("C-s", ["Connect "], "New host key", "SHA256:")

@@ -179,9 +179,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.variables", "v", "variables", "set variables and secret variables", "playbooks"),
     Key("home.demo", "d", "demo", "run the demo", "welcome"),
     Key("home.init", "i", "init", "create a project", "welcome"),
-    Key(
-        "pick.tick", "space", "tick", "tick; again on a tag: skip it", "picker", "tick", 1
-    ),
+    Key("pick.tick", "space", "tick", "tick; again on a tag: skip it", "picker", "tick", 1),
     Key("pick.accept", "enter", "accept", "take the ticks, or this entry", "picker", "accept", 1),
     Key("pick.cancel", "escape", "dismiss", "keep the previous choice", "picker", "cancel", 1),
     Key("review.tick", "space", "select", "select the change or target", "review", "select", 1),
