@@ -31,7 +31,7 @@ EXCLUDED = {
     r"preflight-tui attach": "needs a run in progress",
     r"pip .*": "needs a package registry",
     r"preflight stage site.yml --python .*": "needs a Windows Python; see test_windows_stick.py",
-    r"preflight \w+ kiosk.yml.*": "changes a whole system; see vm/test_tutorial.py",
+    r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
     r"uv (sync|run pytest)": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"python -m preflight_tui\S+\.(page|module_reference)": "modifies the checkout",

@@ -1,0 +1,53 @@
+"""Follow docs/tutorial.md on a fresh Debian, and compare the output of each step with the page.
+
+On the page, a line with only ``…`` stands for omitted lines. Times and run IDs may differ.
+"""
+
+import re
+import shlex
+import shutil
+
+import pytest
+
+from tests.support import pages
+from tests.support.command import RunningCommand
+from tests.support.labs import require_lab
+from tests.support.qemu import TIMEOUT_S, VirtualMachine
+
+pytestmark = [pytest.mark.xdist_group("vm"), pytest.mark.timeout(2 * TIMEOUT_S)]
+
+# The lab has no desktop. test_desktop.py shows the page with the same actions.
+MARK_BROWSER_AS_INSTALLED = """
+mkdir -p /tmp/browser/DEBIAN
+printf '%s\\n' 'Package: chromium' 'Version: 1' 'Architecture: all' >/tmp/browser/DEBIAN/control
+dpkg-deb --build /tmp/browser && dpkg -i /tmp/browser.deb
+"""
+
+
+def pattern_of(output):
+    text = re.sub(r"\d\d:\d\d:[\d.]+|\d{8}-\d{6}-\w{4}|\b[\d.]+ ?m?s\b", "\0", output)
+    return re.escape(text).replace("\0", ".+").replace(re.escape("…\n"), r"(?:.*\n)*?")
+
+
+def test_each_step_prints_what_the_page_shows(tmp_path):
+    (tmp_path / "vm").mkdir()
+    (tmp_path / "home/.ssh").mkdir(parents=True)
+    page = (pages.ROOT / "docs/tutorial.md").read_text("utf-8")
+    with VirtualMachine(require_lab("vm"), tmp_path / "vm") as vm:
+        vm.run(MARK_BROWSER_AS_INSTALLED)
+        shutil.copy(vm.key, tmp_path / "home/.ssh/id_ed25519")
+        for language, block in re.findall(r"^```(\w+)\n(.*?)^```", page, re.M | re.S):
+            if language == "yaml":
+                address = f"127.0.0.1, port: {vm.port}, timeout: 5m"
+                with open(tmp_path / re.match(r"# ([\w.]+)", block)[1], "a") as file:
+                    file.write(block.replace("192.0.2.10", address))
+                continue
+            command, _, shown = block.removeprefix("$ preflight ").partition("\n")
+            with RunningCommand(tmp_path, shlex.split(command)) as process:
+                outcome = process.end()
+            assert outcome.code == 0, outcome.out + outcome.err
+            output = outcome.out.replace(f"127.0.0.1:{vm.port}", "192.0.2.10") + "\n"
+            assert re.fullmatch(pattern_of(shown), output), output
+        assert vm.run("cat /srv/kiosk/index.html") == "<h1>Welcome to the lobby</h1>"
+        vm.run("systemctl daemon-reload && systemctl restart getty@tty1")
+        vm.wait_for("who | grep '^visitor .*tty1'")
