@@ -39,7 +39,7 @@ from preflight.validation.conflicts import find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
-from preflight.validation.variables import hidden_vars, misspelt_vars
+from preflight.validation.variables import guarded_ansible_vars, hidden_vars, misspelt_vars
 
 T = TypeVar("T")
 
@@ -89,6 +89,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
         """Return the warnings about the project and playbook. They do not prevent a run."""
         warnings = misspelt_vars(self.playbook, self.project, self.plans, _overrides(self.request))
         warnings += hidden_vars(self.playbook, self.project, self.plans, _overrides(self.request))
+        warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
         warnings += find_conflicts(self.plans, self.discovery.names).warnings

@@ -22,6 +22,8 @@ nothing. The task is then `ignored` instead of `failed`.
 
 from __future__ import annotations
 
+import re
+
 import msgspec
 
 from preflight.errors import ModuleError, Reason
@@ -32,6 +34,8 @@ from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.project.nested import as_dict
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition
+
+_COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
 
 
 class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -59,6 +63,8 @@ class AssertModule:
                 raise invalid(
                     f"{condition} is a list or a map: test its length, or list conditions"
                 )
+            if isinstance(value, str) and _COMPARISON.search(value) and value not in condition:
+                ctx.warn(f"{condition} is text, which is not evaluated: list the conditions here")
             # The value may come from the target, so it is tested as data.
             if not evaluate_condition("value", Scope(item={"value": value})):
                 advice = "" if params.fail_msg is None else f": {as_text(params.fail_msg)}"

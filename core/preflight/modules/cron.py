@@ -41,6 +41,7 @@ because an account other than root can write to it.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -54,6 +55,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.claims import claims_on
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.project.playbook.model import TaskSpec
 
 _MAX_COMMAND_BYTES = 990  # cron rejects the whole file for a command of about 1000 bytes
 _NICKNAMES = ("reboot", "hourly", "daily", "midnight", "weekly", "monthly", "yearly", "annually")
@@ -344,12 +346,19 @@ class CronModule(StateModule[CronParams, Crontab]):
         return Applied()
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    name = str(task.params.get("variable"))
+    if re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
+        yield f"cron does not expand ${name}, so the old value is lost: write the whole value"
+
+
 BUILTIN = Builtin(
     CronParams,
     CronModule(),
     Requirements(batchable=True),
     bind_cron,
     category="system",
+    lint=_lint,
     claims=claims_on("cron", "name user file", "schedule job variable value"),
     ansible={
         "cron": "{name: films, schedule: 30 3 * * *, job: fetch-films}",
@@ -357,7 +366,7 @@ BUILTIN = Builtin(
     },
     param_hints={
         "minute hour day dom month weekday dow": "write all five in `schedule: 30 3 * * *`",
-        "special_time": "write `schedule: '@daily'`, with @ before the name",
+        "special_time": "put @ before the name, as in `schedule: '@reboot'`",
         "cron_file": "write `file: exhibit`, with the name of a file in /etc/cron.d",
         "env": "set a variable in a task of its own: `{variable: MAILTO, value: root}`",
         "disabled": "write `ensure: absent` to stop the job",

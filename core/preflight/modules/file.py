@@ -367,6 +367,8 @@ def _lint(task: TaskSpec) -> Iterator[str]:
         for name in (*_SOURCES, "create_only"):
             if params.get(name) not in (None, False):
                 yield f"ensure: absent removes the file and ignores {name}: remove one of them"
+    if str(params.get("src")).endswith(".j2") and not str(params.get("dest")).endswith(".j2"):
+        yield "src is copied as it is: write content_template to render a template"
     if content.endswith("\\n") and "\n" not in content:
         yield "content ends with a literal \\n: use double quotes for a newline"
     if tag := _BLOCK_TAG.search(content):
@@ -404,7 +406,10 @@ BUILTIN = Builtin(
         "acl": r"{dest: 'C:\Exhibit\player.ini', access: {Users: modify}}",
     },
     param_hints={
-        "state": "write `ensure: absent`, or use the module 'directory' or 'symlink'",
+        "state": (
+            "for directory or link, use the module 'directory' or 'symlink'; for absent, write "
+            "`ensure: absent`; for touch or file, remove it"
+        ),
         "force": "write 'create_only: true' for force: false",
     },
     trial=_trial,

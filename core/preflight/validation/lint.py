@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 import yaml
 
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import PROCESSORS, Host
-from preflight.project.nested import KeyPath, texts_in
+from preflight.project.nested import KeyPath, as_dict, as_list, texts_in
 from preflight.project.parsing.source import PLAIN, Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import BACKSLASH_HINT
@@ -37,6 +37,11 @@ _FACT_VALUES = {
     "package_manager": ("apt", "dnf"),
     "init": ("systemd",),
 }
+_LONE_VARIABLE = re.compile(r"\{\{\s*(?:vars\.)?(\w+)\s*\}\}")
+_SPECIAL_TAGS = {
+    "never": "this task runs by default: write when: wanted | default(false), and -e wanted=true",
+    "always": "--tags skips this task: give it the tags with which it must run",
+}
 _PROCESSORS = PROCESSORS | {"i686": "386", "i386": "386"}
 
 
@@ -44,7 +49,10 @@ def lint_playbook(
     playbook: Playbook, *, own_facts: Collection[str], secrets: Collection[str]
 ) -> Iterator[Problem]:
     """Yield a playbook's warnings, given the names of the project's custom facts and secrets."""
+    yield from _special_tags(playbook)
+    modules = {task.key: task.module for task in playbook.tasks}
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
+        yield from map(step.problem, dict.fromkeys(_condition_warnings(step, modules)))
         yield from map(step.problem, dict.fromkeys(_step_warnings(step, own_facts)))
         if secrets:
             yield from map(step.problem, _literal_secrets(_argument_texts(step), secrets))
@@ -56,8 +64,43 @@ def lint_playbook(
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.problem, _lost_backslashes([task.params, *inputs]))
+        yield from map(task.problem, _nested_items(task, playbook.vars))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
             yield from map(task.problem, lint(task))
+
+
+def _special_tags(playbook: Playbook) -> Iterator[Problem]:
+    """Warn about the first use of each tag that has a special meaning in Ansible."""
+    steps = (*actions_of(playbook.tasks), *playbook.tasks)
+    for tag, advice in _SPECIAL_TAGS.items():
+        if step := next((step for step in steps if tag in step.tags), None):
+            yield step.problem(f"unlike in Ansible, {tag!r} is an ordinary tag, so {advice}")
+
+
+def _condition_warnings(step: TaskSpec | Action, modules: Mapping[str, str]) -> Iterator[str]:
+    conditions = [step.when] if isinstance(step.when, str) else []
+    names: tuple[str, ...] = ()
+    results: dict[str, str] = {}
+    if isinstance(step, TaskSpec):
+        conditions += step.result_conditions
+        conditions += as_dict(step.params.get("that")) if step.module == "assert" else ()
+        names = step.item_names
+        results = {name: modules.get(key, "") for key, name in step.reads.items()}
+    for condition in conditions:
+        from preflight.validation.conditions import always_true
+
+        yield from always_true(condition, names, results)
+
+
+def _nested_items(task: TaskSpec, variables: Mapping[str, object]) -> Iterator[str]:
+    """Warn about a list among plain items, which Ansible's ``with_items`` would flatten."""
+    items = [
+        variables.get(name[1], []) if (name := _LONE_VARIABLE.fullmatch(str(item))) else item
+        for item in as_list(task.for_each)
+    ]
+    has_list = any(as_list(item) for item in items)
+    if has_list and any(isinstance(item, str) and "{{" not in item for item in items):
+        yield "a list inside for_each is one item: join lists as in for_each: '{{ a + b }}'"
 
 
 def _argument_texts(step: TaskSpec | Action) -> Iterator[str]:

@@ -17,12 +17,13 @@ from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.ansible import VARIABLE_HINTS
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, action_chain, actions_of
 from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.playbook.used_vars import mentioned_names, texts_of
+from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import value_at
-from preflight.validation.template_files import TemplateFile
+from preflight.validation.template_files import TemplateFile, template_files
 
 _MISSING = object()
+_ANSIBLE_NAME = re.compile("|".join(VARIABLE_HINTS))
 
 _Paths = frozenset[tuple[str, ...]]
 
@@ -73,6 +74,30 @@ def undefined_vars(
         else:
             problems.append(step.problem(message))
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
+
+
+def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+    """Warn about Ansible's own variables where a default or a condition hides their absence."""
+    files = template_files(playbook)
+    registered = {task.register for task in playbook.tasks}
+
+    def unset(texts: Iterable[Text]) -> list[str]:
+        suspects = [text for text in texts if _ANSIBLE_NAME.search(text.text)]
+        names = (mentioned_names({}, suspects) or set[str]()) & VARIABLE_HINTS.keys()
+        return sorted(n for n in names - registered if not any(n in plan.vars for plan in plans))
+
+    for task in playbook.tasks:
+        texts = list(texts_of(task))
+        if file := files.get(task.key):
+            texts.append(Text(file.text, file.names, file=True))
+        for name in unset(texts):
+            if not any(path[:1] == (name,) for path in _needed(task, files)):  # else an error
+                yield task.problem(f"{name} is only defined in Ansible: {VARIABLE_HINTS[name]}")
+    for text in texts_in(playbook.vars):
+        for name in unset([Text(text)]):
+            if not any(path[:1] == (name,) for path in required_vars(text)):
+                message = f"vars: {name} is only defined in Ansible: {VARIABLE_HINTS[name]}"
+                yield Problem(message, file=str(playbook.path))
 
 
 def _local_names(step: TaskSpec | Action) -> Iterator[str]:

@@ -36,6 +36,8 @@ _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the ot
 _SSHD_MATCH = re.compile(r"\s*Match\s+(all|User|Group|Host|Address|LocalAddress|LocalPort)\b")
 _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
+_ANSIBLE_MARKER = "# {mark} ANSIBLE MANAGED BLOCK"
+_REGEX_SYNTAX = re.compile(r"^\^|[= ]\.[*+]|\\s[*+]")
 _BLANKS = re.compile(r"[ \t]+")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
 _ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
@@ -124,6 +126,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         wanted = self.line + self.like + self.regex + self.block + (self.replace or "")
         if not wanted.isascii() and _UNDECODED.search(text):
             yield "the file is not UTF-8, unlike the task's non-ASCII text: convert the file"
+        if _REGEX_SYNTAX.search(self.like) and not self._matching(_LINE.findall(text)):
+            yield "like matches no line, as only * is special in it: write regex instead of like"
+        if self.marker == DEFAULT_MARKER and _ANSIBLE_MARKER.format(mark="BEGIN") in text:
+            yield f"Ansible's block is kept: to take it over, write marker: {_ANSIBLE_MARKER!r}"
         dollar = re.search(r"\$\{?([1-9])", self.replace or self.line)
         if dollar and self.regex and int(dollar[1]) <= compile_regex(self.regex).groups:
             hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"

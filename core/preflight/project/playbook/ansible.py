@@ -49,6 +49,7 @@ KEYWORD_HINTS = by_name(
     {
         "always rescue": "write `ignore_errors: true` to continue after a failure",
         "any_errors_fatal": "run with --fail-fast",
+        "args": "put these params into the module's own map",
         "async poll": "write `background: true` to start the next tasks while this one runs",
         "become_flags become_method become_user": "write `become: {user: kiosk}`",
         "check_mode": "write `read_only: true` for a command that may run in dry runs too",
@@ -59,7 +60,7 @@ KEYWORD_HINTS = by_name(
             "list the handler as a later task, whose 'on_change' names the tasks that trigger it"
         ),
         "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
-        "loop with_items with_list": "write `for_each: [a, b]`",
+        "loop with_list": "write `for_each: [a, b]`",
         "loop_control": "write `loop_var: film` beside 'for_each'; 'index' is the item's position",
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",
@@ -69,6 +70,7 @@ KEYWORD_HINTS = by_name(
         "serial": "write `throttle: 1` on a task, or run with --concurrency",
         "until": "write `{retries: 3, failed_when: result.rc != 0}`, with the opposite condition",
         "vars_files": "'import' a playbook that has only 'vars'",
+        "with_items": "write `for_each: [a, b]`; it does not flatten lists, so join them with +",
         "with_dict": (
             "write `for_each: '{{ vars.films | items }}'`; item[0] is the key and item[1] the value"
         ),
@@ -77,6 +79,7 @@ KEYWORD_HINTS = by_name(
 VARIABLE_HINTS = by_name(
     {
         "ansible_architecture": "write `facts.os.arch`, which is amd64 or arm64",
+        "ansible_check_mode": "remove it: a dry run skips commands, unless they are read_only",
         "ansible_distribution": "write `facts.os.name`, which is in lower case on Linux",
         "ansible_distribution_release": "write `facts.os.codename`",
         "ansible_distribution_version": "write `facts.os.version`",

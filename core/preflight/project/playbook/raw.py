@@ -145,6 +145,8 @@ def task_violations(
         if key in fields and (fields[key] is None or (key != "for_each" and fields[key] == [])):
             errors.append(Violation((key,), "is empty: set a value, or remove the key"))
     hints = _module_hints(errors, builtins) | _KEY_HINTS
+    if as_dict(fields.get("args")):  # Ansible's keyword, since our param is a list
+        params = [name for name in params if name != "args"]
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))
 
 
@@ -153,6 +155,9 @@ def param_violations(params: object, builtin: ModuleSyntax, *, params_key: str) 
     errors = violations(params, builtin.params, templates=True)
     if not errors:
         return []
+    if isinstance(params, str) and (builtin.is_command or "=" in params):
+        form = "{script: …}" if builtin.is_command else "{key: value} instead of key=value"
+        return [Violation(error.path, f"{error.message}; write {form}") for error in errors]
     known = builtin.params.__struct_encode_fields__
     beside = (key for key in TASK_KEYS if not synonym_in(key, known))
     hints = dict.fromkeys(beside, f"it belongs beside {params_key!r}, not under it")

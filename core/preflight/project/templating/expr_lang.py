@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Callable
 
 _TOKEN = re.compile(
     r"""
@@ -189,14 +190,22 @@ class _Parser:
             return f"({result})"
         if token == "[":
             return f"[{', '.join(self._list(']'))}]"
+        if token == "{":
+            return f"{{ {', '.join(self._list('}', self._pair))} }}"
         raise _UntranslatableError
 
-    def _list(self, end: str) -> list[str]:
+    def _pair(self) -> str:
+        """Parse an entry of a map, whose key needs no quotes."""
+        key = repr(self._name()) if self._next.isidentifier() else self._primary()
+        self._expect(":")
+        return f"{key}: {self._ternary()}"
+
+    def _list(self, end: str, entry: Callable[[], str] | None = None) -> list[str]:
         result: list[str] = []
         while not self._accept(end):
             if result:
                 self._expect(",")
-            result.append(self._ternary())
+            result.append((entry or self._ternary)())
         return result
 
     def _name(self) -> str:

@@ -44,7 +44,7 @@ def required_paths(node: nodes.Node, bare: Collection[str] = ()) -> Iterator[tup
     if isinstance(node, nodes.If | nodes.For):
         yield from required_paths(node.test if isinstance(node, nodes.If) else node.iter, bare)
         return
-    path = _lookup_path(node)
+    path = lookup_path(node)
     if path and (path[0] == "vars" or path[0] in bare):
         yield path[1:] if path[0] == "vars" else path
         return
@@ -54,12 +54,21 @@ def required_paths(node: nodes.Node, bare: Collection[str] = ()) -> Iterator[tup
 
 def mentioned_paths(node: nodes.Node) -> Iterator[tuple[str, ...]]:
     """Yield every key path below ``vars``, each up to its first computed key."""
-    path = _lookup_path(node)
+    path = lookup_path(node)
     if path and path[0] == "vars":
         yield path[1:]
         return
     for child in () if path else node.iter_child_nodes():
         yield from mentioned_paths(child)
+
+
+def operands(node: nodes.Node) -> Iterator[nodes.Node]:
+    """Yield the parts of a condition whose truth is tested."""
+    if isinstance(node, nodes.Template | nodes.Output | nodes.And | nodes.Or | nodes.Not):
+        for child in node.iter_child_nodes():
+            yield from operands(child)
+    else:
+        yield node
 
 
 def _handles_undefined(node: nodes.Node) -> bool:
@@ -69,14 +78,15 @@ def _handles_undefined(node: nodes.Node) -> bool:
     return isinstance(node, nodes.Test) and node.name in ("defined", "undefined")
 
 
-def _lookup_path(node: nodes.Node) -> tuple[str, ...]:
+def lookup_path(node: nodes.Node) -> tuple[str, ...]:
+    """Return the names in a lookup such as ``a.b['c']``, or ``()`` for any other node."""
     if isinstance(node, nodes.Name):
         return (node.name,)
     if isinstance(node, nodes.Getattr):
-        parent = _lookup_path(node.node)
+        parent = lookup_path(node.node)
         return (*parent, node.attr) if parent else ()
     if isinstance(node, nodes.Getitem) and isinstance(node.arg, nodes.Const):
-        parent = _lookup_path(node.node)
+        parent = lookup_path(node.node)
         key = cast("object", node.arg.value)
         return (*parent, key) if parent and isinstance(key, str) else ()
     return ()
@@ -86,7 +96,7 @@ def unknown_facts(node: nodes.Node) -> Iterator[str]:
     """Yield a message for each fact that no target reports, unless it has a fallback."""
     if _handles_undefined(node):
         return
-    path = _lookup_path(node)
+    path = lookup_path(node)
     level: _Tree | None = KNOWN_KEYS if path and path[0] in KNOWN_KEYS else None
     for depth, step in enumerate(path, 1):
         if level is None or step in ("get", "items", "keys", "values"):

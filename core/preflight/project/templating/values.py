@@ -21,6 +21,7 @@ ITEM_COST = 64  # characters charged per item, which allows about 260,000 items
 
 _SCALARS = (int, float, bytes, type(None))  # bool is a subclass of int
 _FALSE_WORDS = {"", "false", "no", "off", "0"}
+_SWITCHES = {"yes": True, "on": True, "no": False, "off": False}
 _COMPARISONS: dict[str, Any] = {"eq": eq, "ne": ne, "lt": lt, "lteq": le, "gt": gt, "gteq": ge}
 
 
@@ -113,7 +114,8 @@ def _coerce_like(value: object, other: object) -> object:
     if not isinstance(value, str):
         return value
     if isinstance(other, bool):
-        return value if (boolean := parse_boolean(value)) is None else boolean
+        boolean = _SWITCHES.get(value.strip().lower(), parse_boolean(value))
+        return value if boolean is None else boolean
     if isinstance(other, int | float):
         try:
             return float(value) if not value.strip().lstrip("-").isdigit() else int(value)

@@ -1,0 +1,96 @@
+"""Habits from Ansible that are valid here, but mean something else, draw a warning."""
+
+import pytest
+
+from tests.support.site import Site
+
+HEAD = """\
+vars: {n: 1, films: [a, b], ansible_host: set}
+tasks:
+  - {stat: {path: /nowhere}, register: st}
+  - {shell: {cmd: "true"}, register: run}
+"""
+SAY = "debug: {msg: a}"
+SUSPECT = {
+    f"{SAY}, tags: [never, wipe]": "this task runs by default",
+    f"{SAY}, tags: always": "--tags skips this task",
+    f"{SAY}, when: ansible_os_family is defined": "ansible_os_family is only defined in Ansible",
+    "debug: {msg: '{{ inventory_hostname | d(1) }}'}": "write `target.name`",
+    "file: {dest: /a, content_template: a.j2}": "group_names is only defined in Ansible",
+    f"{SAY}, when: \"'n == 2'\"": "the text 'n == 2' is always true",
+    "assert: {that: [n == 1, \"'n == 3'\"]}": "the text 'n == 3' is always true",
+    f"{SAY}, when: [n > 0, n == 2 or 3]": "3 alone is always true",
+    f"{SAY}, when: '(n == 2, n == 3)'": "a list inside a condition",
+    f"{SAY}, when: not st.stat": "st.stat is always true: test st.exists",
+    f"{SAY}, when: run": "the result run is always true",
+    f"{SAY}, when: st.stat.isdir is defined": "defined even for a missing path",
+    f"{SAY}, for_each: ['{{{{ films }}}}', c]": "a list inside for_each is one item",
+    "file: {dest: /b, src: a.j2}": "write content_template",
+    "cron: {variable: PATH, value: '/opt:$PATH'}": "cron does not expand $PATH",
+}
+FINE = [
+    f"{SAY}, when: [true, 'yes', n == 2 or n == 3, st.stat.exists, run is defined, films]",
+    f"{SAY}, when: ansible_host is defined and st.size is defined",
+    f"{SAY}, for_each: [[a, b], '{{{{ films }}}}', '{{{{ facts.disks }}}}']",
+    "debug: {msg: inventory_hostname}",
+    "file: {dest: /a.j2, src: a.j2}",
+    "cron: {variable: PATH, value: /opt}",
+]
+
+
+def site_with(folder, tasks):
+    site = Site(folder)
+    site.write("a.j2", "{{ group_names | default([]) }}")
+    site.write("site.yml", HEAD + "".join(f"  - {{{task}}}\n" for task in tasks))
+    return site
+
+
+def test_each_habit_draws_one_warning(tmp_path):
+    output = site_with(tmp_path, SUSPECT).run("validate", "site.yml").splitlines()
+    for number, expected in enumerate(SUSPECT.values(), HEAD.count("\n") + 1):
+        (line,) = (line for line in output if f"site.yml:{number}:" in line)
+        assert expected in line
+
+
+def test_similar_tasks_draw_none(tmp_path):
+    site_with(tmp_path, FINE).run("validate", "site.yml", "--strict")
+
+
+def test_yes_and_no_equal_booleans(tmp_path):
+    site = Site(tmp_path)
+    that = ["a == true", "a != false", "b == false", "b != true", "c != true", "c != false"]
+    site.playbook({"assert": {"that": that}}, vars={"a": "yes", "b": "Off", "c": "maybe"})
+    site.apply()
+
+
+def test_condition_in_a_loop_item_is_not_evaluated(tmp_path):
+    site = Site(tmp_path)
+    site.playbook({"assert": {"that": "{{ item }}"}, "for_each": ["n == 2"]})
+    assert "is text, which is not evaluated" in site.apply()
+
+
+def test_map_in_an_expression_of_preflight_1(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(
+        {"assert": {"that": "fromJSON(toJSON({a: 1, 'b': !true})) == want"}},
+        vars={"want": {"a": 1, "b": False}},
+    )
+    site.apply()
+
+
+@pytest.mark.parametrize(
+    ("params", "warning", "fix", "content"),
+    [
+        ({"line": "port=2", "like": "^port=.*"}, "only * is special", {"like": "port=*"}, "port=1"),
+        ({"block": "new"}, "block is kept", {"marker": "# {mark} ANSIBLE MANAGED BLOCK"}, "old"),
+    ],
+)
+def test_file_line_warns_if_it_keeps_the_old_text(tmp_path, params, warning, fix, content):
+    site = Site(tmp_path)
+    site.write("conf", "port=1\n# BEGIN ANSIBLE MANAGED BLOCK\nold\n# END ANSIBLE MANAGED BLOCK\n")
+    params = {"path": str(tmp_path / "conf"), **params}
+    site.playbook({"file_line": params})
+    assert warning in site.run("check", "site.yml")
+    site.playbook({"file_line": params | fix})
+    assert warning not in site.apply()
+    assert content not in site.read("conf")
