@@ -67,7 +67,7 @@ def commands(page: str) -> list[DocumentedCommand]:
             examples.setdefault(in_text.replace("\\|", "|"), "")  # tables escape pipes
         elif language == "sh":
             for line in lines.replace("\\\n", "").splitlines():
-                examples[re.sub(r"\s+# .*|(?<= ) +", "", line)] = ""
+                examples[re.sub(r"\s+# .*|(?<= ) +", "", line.strip())] = ""
         elif language == "console":
             for part in re.split(r"^\$ ", lines, flags=re.M)[1:]:
                 line, _, output = part.partition("\n")

@@ -81,9 +81,9 @@ CHECK_SIZE = r"""
 
 OWNER_ERROR = "it belongs to another account, and only root can keep that owner"
 
-# chown clears setuid and setgid, so it runs before chmod. If it fails, the owner must be right
-# already, and those bits are dropped unless requested. Without a requested mode, GNU cp also copies
-# the ACL and SELinux label.
+# chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped
+# unless requested, and another account's private file is refused. Without a requested mode, GNU cp
+# also copies the ACL and SELinux label.
 REPLACE = (
     FLUSH
     + f"foreign='{OWNER_ERROR}'"
@@ -92,8 +92,10 @@ flush "$temporary"
 mode=${M:-${old%%:*}} owner=${old#*:}
 owner=${owner%:*:*}
 if [ -n "$old" ] && ! chown "$owner" "$temporary" 2>/dev/null; then
-  new=$(stat_of "$temporary")
-  case ${new#*:} in "${owner%:*}":*) ;; *) die "$foreign" ;; esac
+  if [ ! -r "$path" ]; then
+    new=$(stat_of "$temporary")
+    case ${new#*:} in "${owner%:*}":*) ;; *) die "$foreign" ;; esac
+  fi
   [ -n "$M" ] || case $mode in ????) mode=${mode#?} ;; esac
 fi
 if [ -n "$old" ] && [ -z "$M" ]; then

@@ -78,7 +78,7 @@ def write_file(
         with open(descriptor, "wb") as file:
             _copy(upload, file, cancelled)
             file.flush()  # a later write would clear the setuid bit
-            _set_permissions(temporary, mode, old)
+            _set_permissions(temporary, mode, destination, old)
             if old is not None and mode is None:
                 _copy_labels(destination, temporary)
             _sync(file)
@@ -131,16 +131,19 @@ def _copy(source: Upload | BinaryIO, sink: Sink, cancelled: threading.Event) -> 
     raise _TransferCancelledError
 
 
-def _set_permissions(temporary: str, mode: int | None, old: os.stat_result | None) -> None:
+def _set_permissions(
+    temporary: str, mode: int | None, destination: Path, old: os.stat_result | None
+) -> None:
     """Keep the old file's owner, and its mode unless ``mode`` is set."""
     old_mode = stat.S_IMODE(old.st_mode) if old is not None else 0o644
     if old is not None:
         try:
             shutil.chown(temporary, old.st_uid, old.st_gid)
         except PermissionError:
-            if os.stat(temporary).st_uid != old.st_uid:
+            is_readable = os.access(destination, os.R_OK, effective_ids=True)
+            if not is_readable and os.stat(temporary).st_uid != old.st_uid:
                 raise PermissionError(errno.EPERM, OWNER_ERROR) from None
-            old_mode &= ~_SPECIAL_BITS  # setgid must not pass to a different group
+            old_mode &= ~_SPECIAL_BITS  # setuid must not pass to a different owner
     # After chown, which clears the setuid and setgid bits.
     os.chmod(temporary, mode if mode is not None else old_mode)
 

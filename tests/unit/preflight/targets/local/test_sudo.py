@@ -168,7 +168,7 @@ async def test_owner_and_special_bits_are_kept(folder: Path) -> None:
 
 @needs_sudo
 @in_loop
-async def test_write_that_cannot_keep_the_owner_is_refused(folder: Path) -> None:
+async def test_private_file_and_setuid_bit_never_pass_to_another_owner(folder: Path) -> None:
     """Cover both the direct write and the one through sudo."""
     target = LocalTarget("box")
 
@@ -182,15 +182,14 @@ async def test_write_that_cannot_keep_the_owner_is_refused(folder: Path) -> None
 
     for name in ("calls", "shell"):
         (folder / name).write_bytes(b"old")
-        (folder / name).chmod(0o4755)
+        (folder / name).chmod(0o600)
     with pytest.raises(TargetError, match="belongs to another account"):
         await put_as_nobody()
     with pytest.raises(TargetError, match="belongs to another account"):
         await target.put_file(str(folder / "shell"), b"new", become=NOBODY)
     assert [file.read_bytes() for file in folder.iterdir()] == [b"old", b"old"]
-    for name in ("calls", "shell"):  # only the group is lost, so its setgid bit must be too
-        os.chown(folder / name, NOBODY_ID, 47002)
-        (folder / name).chmod(0o2755)
+    for name in ("calls", "shell"):
+        (folder / name).chmod(0o6755)
     await put_as_nobody()
     await target.put_file(str(folder / "shell"), b"new", become=NOBODY)
     for name in ("calls", "shell"):
