@@ -127,6 +127,14 @@ async def test_download_agrees_with_curl(bench, machine):
     assert not found, "\n\n".join(found)
 
 
+async def test_download_unpacks_only_complete_gzip_data(bench, machine, web):
+    with pytest.raises(ModuleError, match="gzip data is incomplete"):
+        await bench.apply("download", url=f"{web.url}/gzip-cut", dest=r"C:\Films\film")
+    assert not list(machine.path(r"C:\Films").glob("*"))
+    await bench.apply("download", url=f"{web.url}/gzip", dest=r"C:\Films\film")
+    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
+
+
 async def test_download_of_a_lost_run_gives_way(bench, machine, web):
     args = {"dest": r"C:\Films\film", "checksum": CHECKSUM}
     lost = asyncio.create_task(bench.apply("download", url=f"{web.url}/stall", **args))

@@ -1,6 +1,7 @@
 """A web server, archives and public keys for the tests of the file modules."""
 
 import base64
+import gzip
 import hashlib
 import io
 import tarfile
@@ -13,6 +14,15 @@ import pytest
 
 FILM = bytes(range(256)) * 400
 CHECKSUM = hashlib.sha256(FILM).hexdigest()
+_GZIP = b"Content-Encoding: gzip"
+_ODD_ANSWERS = {  # a header line, the body, and the number of bytes that are announced but missing
+    "/gzip": (_GZIP, gzip.compress(FILM), 0),
+    "/gzip-cut": (_GZIP, gzip.compress(FILM)[:-100], 0),
+    "/gzip-members": (_GZIP, gzip.compress(FILM[:9]) + gzip.compress(FILM[9:]), 0),
+    "/bad-header": (b"Bad name : 1", FILM, 0),
+    "/bad-header-cut": (b"Bad name : 1", FILM[:-9], 9),
+    "/bad-value-cut": (b"Name: a\rb", FILM[:-9], 9),
+}
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -21,6 +31,11 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.requests.append(self.headers)
         path, _, query = self.path.partition("?")
+        if path in _ODD_ANSWERS:
+            line, body, missing = _ODD_ANSWERS[path]
+            head = b"HTTP/1.0 200 OK\r\n%b\r\nContent-Length: %d" % (line, len(body) + missing)
+            self.wfile.write(head + b"\r\n\r\n" + body)
+            return
         start = 0 if path == "/no-range" else int(self.headers.get("Range", "bytes=0-")[6:-1])
         self.send_response({"/missing": 404, "/redirect": 302}.get(path, 206 if start else 200))
         if path == "/redirect":

@@ -28,6 +28,7 @@ user agent is `preflight`. These differences are deliberate:
 - A file that the server sends with `Content-Encoding: gzip` is fetched again and unpacked, and
   other compressions are refused. It stays as sent if that matches `checksum`. Without one, it stays
   if `url` or `dest` has an extension such as `.gz`, or `headers` has `Accept-Encoding`.
+  Unpacking needs room for both forms, and on a POSIX target `gzip`.
 
 ## Interruptions
 

@@ -61,10 +61,18 @@ async def test_failure_keeps_the_old_file(bench, web, film, via, path, message):
 
 
 @both_ways
-async def test_truncation_is_detected_without_a_checksum(bench, web, film, via):
+@pytest.mark.parametrize("path", ["cut", "gzip-cut", "bad-header-cut", "bad-value-cut"])
+async def test_truncation_is_detected_without_a_checksum(bench, web, film, via, path):
     with pytest.raises(ModuleError, match="cannot download"):
-        await bench.apply("download", url=f"{web.url}/cut", dest=str(film), via=via)
+        await bench.apply("download", url=f"{web.url}/{path}", dest=str(film), via=via)
     assert not list(film.parent.glob("*"))
+
+
+@both_ways
+@pytest.mark.parametrize("path", ["gzip-members", "bad-header"])
+async def test_odd_but_complete_answer_is_accepted(bench, web, film, via, path):
+    await bench.apply("download", url=f"{web.url}/{path}", dest=str(film), via=via)
+    assert (film.read_bytes(), os.listdir(film.parent)) == (FILM, [film.name])
 
 
 @both_ways

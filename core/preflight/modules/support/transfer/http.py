@@ -43,6 +43,13 @@ else
 fi 2>/dev/null
 """
 
+# curl's own decoder accepts a stream that is cut short, and rejects one with several members.
+_GUNZIP = r"""
+need gzip
+[ -s "$path" ] || exit 0
+gzip -dc <"$path" >"$path.plain" && mv -f "$path.plain" "$path" || { rm -f "$path.plain"; exit 1; }
+"""
+
 
 class Request(NamedTuple):
     """A GET request whose body is written to ``path``, which has its first ``offset`` bytes.
@@ -179,7 +186,7 @@ path={quote_path(request.path)}{_STOP_EARLIER_CURL}
 : >>"$path"
 curl -q --config - --silent --show-error --fail --globoff --location --max-redirs 0 \\
   --connect-timeout {seconds} --speed-time {seconds} --speed-limit 1 \\
-  --continue-at {"-" if request.offset else 0} {"--compressed" if request.decode else ""} \\
+  --continue-at {"-" if request.offset else 0} \\
   --output "$path" --dump-header - --write-out '\\n%{{http_code}}'"""
     result = await ctx.exec(command, stdin=config.encode(errors="surrogateescape"))
     if result.exit_code == NO_TOOL:
@@ -188,10 +195,22 @@ curl -q --config - --silent --show-error --fail --globoff --location --max-redir
     heads, _, code = result.stdout.decode(errors="surrogateescape").rpartition("\n")
     status = int(code) if code.isdigit() else 0
     is_rest = bool(request.offset) and status == HTTPStatus.PARTIAL_CONTENT
-    return Response(
+    response = Response(
         status=status,
         headers=heads.rpartition("\nHTTP/")[2].split("\n"),  # proxies and hints come first
         has_file=(status in WHOLE_FILE or is_rest) and result.exit_code != _CURL_CANNOT_RESUME,
         too_large=result.exit_code == _CURL_TOO_LARGE,
         error=error_summary(result, prefer=("curl:",)) if result.exit_code else "",
     )
+    is_encoded = "gzip" in response.header("content-encoding").lower()
+    if request.decode and is_encoded and response.has_file and not response.error:
+        return msgspec.structs.replace(response, error=await _gunzip(request.path, ctx))
+    return response
+
+
+async def _gunzip(path: str, ctx: TaskContext) -> str:
+    """Unpack a file in place, and return an error message or ""."""
+    result = await ctx.exec(f"{NEED}path={quote_path(path)}{_GUNZIP}")
+    if result.exit_code == NO_TOOL:
+        return "gzip not found on the target: install it, or set via: controller"
+    return f"cannot unpack it: {error_summary(result)}" if result.exit_code else ""

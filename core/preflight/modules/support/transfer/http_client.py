@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import io
 import re
 import urllib.request
 import zlib
@@ -29,14 +30,35 @@ _BLOCK_BYTES = 256 * 1024
 _ERRORS = (OSError, HTTPException, EOFError, zlib.error)
 
 
+class _Reader(io.BufferedReader):
+    """Replaces malformed header lines, after which http.client would ignore all other headers."""
+
+    in_head = True
+    _at_status = True
+
+    def readline(self, size: int | None = -1, /) -> bytes:
+        line = super().readline(size)
+        is_status, self._at_status = self._at_status, line in (b"\r\n", b"\n")
+        if not self.in_head or is_status or self._at_status or not line.endswith(b"\n"):
+            return line
+        if not re.match(rb"[!-9;-~]+:|[ \t]", line):
+            return b"Malformed:\n"
+        return line.rstrip(b"\r\n").replace(b"\r", b" ") + b"\n"
+
+
 class _FinalResponse(HTTPResponse):
     """Skips all interim responses, such as 103 Early Hints. The base class skips only 100."""
 
     def __init__(self, sock: socket, *, method: str | None = None) -> None:
         super().__init__(sock, method=method)
+        self.fp = self._reader = _Reader(self.fp.detach())
         while re.match(rb"HTTP/1\.\d 1", self.fp.peek()):
             self.fp.readline(_BLOCK_BYTES)
             parse_headers(self.fp)
+
+    def begin(self) -> None:
+        super().begin()
+        self._reader.in_head = False
 
 
 class _Connection(HTTPConnection):

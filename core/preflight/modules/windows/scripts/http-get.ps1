@@ -37,6 +37,26 @@ function Open-Part {
     }
 }
 
+function Copy-Stream([IO.Stream]$From, [IO.Stream]$To) {
+    $buffer = [byte[]]::new(1048576)
+    do {
+        $count = Wait-Result ($From.ReadAsync($buffer, 0, $buffer.Length))
+        $To.Write($buffer, 0, $count)
+    } while ($count)
+}
+
+# GZipStream stops silently where the data ends, so compare with the size in the last four bytes.
+function Expand-Gzip([IO.Stream]$From, [IO.Stream]$To) {
+    $trailer = [byte[]]::new(4)
+    $From.Position = [Math]::Max([long]0, $From.Length - 4)
+    [void]$From.Read($trailer, 0, 4)
+    $From.Position = 0
+    Copy-Stream ([IO.Compression.GZipStream]::new($From, [IO.Compression.CompressionMode]::Decompress)) $To
+    if ($To.Position % 4294967296 -ne [BitConverter]::ToUInt32($trailer, 0)) {
+        throw 'its gzip data is incomplete or has several parts: try via: controller'
+    }
+}
+
 function Get-HeaderLines([object]$Response) {
     if ($Response.Headers.Location) {
         "Location:$($Response.Headers.Location.OriginalString)"
@@ -64,6 +84,7 @@ $client.Timeout = [Threading.Timeout]::InfiniteTimeSpan
 $result = @{ status = 0; headers = @(); has_file = $false; too_large = $false; error = '' }
 $response = $null
 $file = $null
+$packed = $null
 try {
     [IO.File]::Create($claim).Close()
     $headers = $client.DefaultRequestHeaders
@@ -93,17 +114,17 @@ try {
         $file.SetLength($start)
         $file.Position = $start
         $body = Wait-Result ($response.Content.ReadAsStreamAsync())
+        $sink = $file
         if ($Params.decode -and "$($content.ContentEncoding)" -match 'gzip') {
-            $body = [IO.Compression.GZipStream]::new($body, [IO.Compression.CompressionMode]::Decompress)
-            $end = 0
+            $packed = [IO.FileStream]::new("$claim-gz", 'Create', 'ReadWrite', 'Read', 1)
+            $sink = $packed
         }
-        $buffer = [byte[]]::new(1048576)
-        do {
-            $count = Wait-Result ($body.ReadAsync($buffer, 0, $buffer.Length))
-            $file.Write($buffer, 0, $count)
-        } while ($count)
-        if ($file.Position -lt $end) {
+        Copy-Stream $body $sink
+        if ($sink.Position -lt $end) {
             throw 'the transfer ended early'
+        }
+        if ($packed -and $packed.Length) {
+            Expand-Gzip $packed $file
         }
     }
 }
@@ -111,13 +132,15 @@ catch {
     $result.error = $_.Exception.GetBaseException().Message
 }
 finally {
-    foreach ($resource in @($response, $client, $file)) {
+    foreach ($resource in @($response, $client, $file, $packed)) {
         if ($resource) {
             $resource.Dispose()
         }
     }
-    if ([IO.File]::Exists($claim)) {
-        [IO.File]::Delete($claim)
+    foreach ($temporary in $claim, "$claim-gz") {
+        if ([IO.File]::Exists($temporary)) {
+            [IO.File]::Delete($temporary)
+        }
     }
 }
 Send-PreflightResult $result
