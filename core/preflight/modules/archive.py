@@ -22,6 +22,8 @@ other files stay. All files are verified before the first is moved into place.
 - New entries get the archive's mode, without setuid, setgid or write access for group and others.
   Existing ones keep their [permissions](sync.md#permissions). Hard links become copies, and
   modification times are not kept.
+- `.git`, `lost+found` and the other names that are [always excluded](../transfers.md#excludes)
+  are not unpacked.
 - Names must be [legal on the target](../transfers.md#sources-and-names), and in a tar file UTF-8.
   In a zip file, a name that is not UTF-8 is read as code page 437. A backslash separates folders
   if the zip file was made on Windows, or if the target's file system forbids it in names.

@@ -247,3 +247,20 @@ async def test_removes_the_scratch_of_a_killed_run_only(bench, tmp_path):
         other.kill()
     await bench.check("archive", **args)
     assert not os.path.exists(folder)
+
+
+@both_sources
+@pytest.mark.parametrize("options", ["-V label v1", "-g snapshot v1", "-g snapshot v1/a v1/b"])
+async def test_unpacks_labelled_and_incremental_tar_files(bench, tmp_path, source, options):
+    files = write_tree(tmp_path / "v1", {"a": b"one", f"b/{'c' * 120}": b"two"})
+    subprocess.run(["tar", "-cf", "a.tar", *options.split()], cwd=tmp_path, check=True)
+    dest = tmp_path / "out"
+    await bench.converge("archive", dest=str(dest), **{source: str(tmp_path / "a.tar")})
+    assert (os.listdir(dest), read_tree(dest / "v1")) == (["v1"], read_tree(files))
+    assert bench.lines == []
+
+
+async def test_names_zstd_as_unsupported(bench, tmp_path):
+    (tmp_path / "a.tar.zst").write_bytes(bytes.fromhex("28b52ffd240001000099e9d851"))
+    with pytest.raises(ModuleError, match="zstd is not supported"):
+        await bench.check("archive", src="a.tar.zst", dest=str(tmp_path / "out"))

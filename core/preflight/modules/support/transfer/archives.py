@@ -31,7 +31,9 @@ _MAX_UNPACKED_BYTES = 10**12
 _MAX_HEADER_BYTES = 1024 * 1024
 _MAX_PATH_CHARS = 4096
 _BLOCK_BYTES = 1024 * 1024
-_CACHE = "archive index 2"  # a new number discards the indexes that earlier releases stored
+_CACHE = "archive index 3"  # a new number discards the indexes that earlier releases stored
+_TAR_LABEL, _TAR_INCREMENTAL_FOLDER = b"V", b"D"
+_ZSTD_MAGIC = b"\x28\xb5\x2f\xfd"
 _ZIP_UNIX = 3
 _ZIP_UTF8_FLAG = 0x800
 _ZIP_UNICODE_PATH = 0x7075
@@ -205,6 +207,9 @@ def _read_file(stream: IO[bytes], unpack: Unpack | None, checkpoint: Callable[[]
 def _members(
     path: Path, checkpoint: Callable[[], None]
 ) -> Generator[tuple[str, Member, IO[bytes] | None]]:
+    with path.open("rb") as file:
+        if file.read(len(_ZSTD_MAGIC)) == _ZSTD_MAGIC:
+            raise ValueError("zstd is not supported: repack it as tar.gz or tar.xz")
     # Zip comes last, because a tar file that ends with a zip file would pass for one.
     for opener in (open, *_DECOMPRESSORS):
         with opener(path, "rb") as file:
@@ -223,13 +228,15 @@ class _HeaderLimit:
     def __init__(self, file: IO[bytes]) -> None:
         self._file = file
         self.allowance: int | None = _MAX_HEADER_BYTES
+        self.last_read = b""
 
     def read(self, size: int) -> bytes:
         if self.allowance is not None:
             self.allowance -= size
             if size < 0 or self.allowance < 0:
                 raise ValueError(f"it has a header of more than {format_bytes(_MAX_HEADER_BYTES)}")
-        return self._file.read(size)
+        self.last_read = self._file.read(size)
+        return self.last_read
 
     def seek(self, offset: int, whence: int = io.SEEK_SET) -> int:
         return self._file.seek(offset, whence)
@@ -247,13 +254,17 @@ def _tar_members(
     while info := archive.next():
         stream.allowance = None
         mode = info.mode | stat.S_IFREG  # so that mode 000 is not taken for unknown
-        if info.isfile():
+        info.name = _tar_name(info, stream.last_read)
+        if info.type == _TAR_LABEL:
+            yield "", Member("directory"), None  # only to keep the positions
+        elif info.isfile():
             yield info.name, Member("file", mode, info.size), archive.extractfile(info)
         elif info.issym() or info.islnk():
             _expect_unicode(info.linkname)
             yield info.name, Member("link" if info.issym() else "file", link=info.linkname), None
         else:
-            yield info.name, Member("directory" if info.isdir() else "special file", mode), None
+            is_folder = info.isdir() or info.type == _TAR_INCREMENTAL_FOLDER
+            yield info.name, Member("directory" if is_folder else "special file", mode), None
         # tarfile keeps every entry, and these can be large.
         info.pax_headers, info.sparse, info.uname, info.gname = {}, None, "", ""
         stream.allowance = _MAX_HEADER_BYTES
@@ -265,6 +276,13 @@ def _tar_members(
         checkpoint()
         if block.strip(b"\0"):
             raise tarfile.ReadError
+
+
+def _tar_name(info: tarfile.TarInfo, header: bytes) -> str:
+    """Remove the access time of GNU's incremental format, which tarfile takes for a folder."""
+    time = re.match(rb"([0-7]{11})\0", header[345:])
+    is_gnu = header[257:265] == tarfile.GNU_MAGIC
+    return info.name.removeprefix(f"{time[1].decode()}/") if is_gnu and time else info.name
 
 
 def _zip_members(path: Path) -> _Members:
