@@ -333,3 +333,24 @@ async def test_failed_transfer_does_not_leave_the_disk_full(bench, src, dest):
         assert read_tree(disk) == {}
     finally:
         subprocess.run(["umount", "--lazy", disk], check=True)
+
+
+async def test_deletes_read_only_folders(bench, src, dest, task, monkeypatch):
+    if os.getuid() == 0:  # make root obey the modes
+        program = 'exec setpriv --bounding-set -dac_override /bin/rm "$@"'
+        write_program(bench.folder / "bin/rm", program)
+        first_on_path(bench.folder / "bin", monkeypatch)
+    write_tree(dest, {"old/disc/film": b"", "a.mp4/film": b""})
+    for name in ("old/disc", "old", "a.mp4"):
+        (dest / name).chmod(0o555)
+    await bench.converge("sync", **task)
+    assert read_tree(dest) == read_tree(src)
+
+
+async def test_failed_step_names_its_folder(bench, dest, task, monkeypatch):
+    write_tree(dest, {"old/film": None})
+    write_program(bench.folder / "bin/rmdir", 'echo "$1 is busy" >&2; exit 1')
+    first_on_path(bench.folder / "bin", monkeypatch)
+    with pytest.raises(ModuleError) as caught:
+        await bench.apply("sync", **task)
+    assert caught.value.message == f"cannot update {dest}/old: ./film is busy"

@@ -100,6 +100,7 @@ xargs -0 $sum || exit
 _STEPS = rf"""
 temporary=./{TEMPORARY_NAME}
 remove() {{ if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }}
+unlock() {{ [ -L "$1" ] || chmod u+w "$1" 2>/dev/null || :; }}
 move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }}
 # Between file systems, mv copies, so it must not write to the final name.
 move_across() {{
@@ -191,7 +192,10 @@ class PosixFolders:
     async def commit(self, dest: Tree, steps: Commit) -> None:
         """Run all steps in one script."""
         script = "".join(f"{line} || exit\n" for line in _commit_commands(dest, steps))
-        await self._run(f"{_STEPS}{script}flush -f . || :", f"cannot update {dest.root}")
+        # The tools report relative names, so the error has to name their folder.
+        script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{_STEPS}{script}flush -f . || :)"
+        result = await self._ctx.exec(PROLOGUE + script)
+        expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:
         """Rename a staged file over ``path``, which keeps its owner and labels."""
@@ -306,7 +310,7 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         folder = posixpath.dirname(posixpath.join(dest.root, name))
         if folder != current:
             current = folder
-            yield f"enter {quote(folder)}"
+            yield f'folder={quote(folder)}; enter "$folder"'
 
     def in_folder(command: str, name: str) -> Iterator[str]:
         yield from enter(name)
@@ -322,6 +326,10 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         name = next(iter(folders.values()))[0]
         if owner := steps.access[name].owner:  # if this is not allowed, fail before any change
             yield f"chown -h {owner} {steps.moves[name]}"
+    for name in (*steps.obstacles, *steps.removals):
+        entry = dest.entries.get(name)
+        if entry and entry.kind == "directory" and not entry.mode & stat.S_IWUSR:
+            yield from in_folder("unlock", name)
     for name in steps.obstacles:
         yield from in_folder("remove", name)
     for name in steps.directories:
