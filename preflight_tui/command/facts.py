@@ -21,6 +21,7 @@ from preflight_tui.command.shared.flags import (
     add_targets_argument,
     duration,
 )
+from preflight_tui.command.shared.host_keys import announce_new_keys
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
@@ -48,7 +49,8 @@ def run(args: Namespace) -> int:
         within_s=args.timeout,
         project=project.folder if project.has_inventory or args.engine_ready_fd >= 0 else None,
     )
-    results = run_until_signal(gathering)
+    with announce_new_keys(args):
+        results = run_until_signal(gathering)
     failed = [(host.name, result) for host, result in results if isinstance(result, PreflightError)]
     facts = {
         host.name: _mask_environment(result) for host, result in results if isinstance(result, dict)

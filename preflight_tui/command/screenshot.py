@@ -18,6 +18,7 @@ from preflight_tui.command.shared.flags import (
     add_targets_argument,
     duration,
 )
+from preflight_tui.command.shared.host_keys import announce_new_keys
 from preflight_tui.command.shared.printing import print_json, print_table
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
@@ -50,9 +51,12 @@ def run(args: Namespace) -> int:
     hosts = resolve_hosts(project, [*args.targets, *args.target], make_prompter(args))
     gallery = Gallery(args.dir.absolute()) if args.dir else Gallery.of_project(project.folder)
     concurrency = args.concurrency or len(hosts)
-    shots = run_until_signal(
-        take_screenshots(project, hosts, gallery, concurrency=concurrency, within_s=args.timeout)
-    )
+    with announce_new_keys(args):
+        shots = run_until_signal(
+            take_screenshots(
+                project, hosts, gallery, concurrency=concurrency, within_s=args.timeout
+            )
+        )
     if args.output == "json":
         entries = [
             structs.asdict(shot)

@@ -72,7 +72,8 @@ class Child:
     """A detached command, followed until its run accepts a console or it exits.
 
     On its channel, a line starting with ``?`` is a prompt to be answered with a line of JSON, and
-    one starting with ``!`` is a JSON string to print. Any other line is the run directory.
+    one starting with ``!`` is a JSON string to print. One starting with ``*`` is a JSON string
+    about a stored host key, for ``new_keys``. Any other line is the run directory.
     """
 
     def __init__(self, argv: list[str], executable_folder: str) -> None:
@@ -81,6 +82,7 @@ class Child:
         self._lines = self._channel.makefile("rb")
         self._reading = threading.Lock()
         self._folder: Path | None = None
+        self.new_keys: list[str] = []
         argv = _with_flags(argv, "--executable-folder", executable_folder)
         argv = _with_flags(argv, "--engine-ready-fd", str(child_end.fileno()))
         with child_end, self._log.open("wb") as log:
@@ -94,8 +96,10 @@ class Child:
         with self._reading:
             if self._lines.closed:
                 return ""
-            while (line := self._lines.readline()).startswith(b"!"):
-                if notices is not None:
+            while (line := self._lines.readline()).startswith((b"!", b"*")):
+                if line.startswith(b"*"):
+                    self.new_keys.append(json.loads(line[1:]))
+                elif notices is not None:
                     notices.write(json.loads(line[1:]))
                     notices.flush()
             if line.startswith(b"?"):

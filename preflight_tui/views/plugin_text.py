@@ -42,6 +42,8 @@ def plugin_line(plugins: Plugins, name: str, *, wide: bool = False) -> Parts:
     instance = instances[0]
     symbol, style = SYMBOLS[instance.state]
     parts: Parts = [(f"{symbol} ", style), (name.ljust(16 if wide else 13), "bold")]
+    if instance.error and not wide:
+        return [*parts, (f" {STATE_LABELS[instance.state]}: {instance.error}", style)]
     parts.append((f" {instance.version or '-':<8}", "" if instance.version else "muted"))
     parts.append((f" {STATE_LABELS[instance.state]:<12}", style))
     version = f"v{instance.protocol_version}" if instance.protocol_version else "-"
@@ -50,8 +52,6 @@ def plugin_line(plugins: Plugins, name: str, *, wide: bool = False) -> Parts:
     running = len([other for other in instances if other.state in ("ready", "initializing")])
     pid = f"{running} pids" if running > 1 else str(instance.pid or "-")
     parts.append((f" {pid}", "muted"))
-    if instance.error and not wide:
-        parts.append((f"  {instance.error}", "error"))
     return parts
 
 
@@ -131,7 +131,7 @@ def capability_lines(capabilities: Capabilities, host: list[str]) -> list[Parts]
 
 
 def _names(names: list[str]) -> str:
-    return ", ".join(name.removeprefix(_VENDOR_PREFIX) for name in names)
+    return plain(", ".join(name.removeprefix(_VENDOR_PREFIX) for name in names))
 
 
 def _negotiated_ratio(capabilities: Capabilities) -> str:

@@ -48,6 +48,11 @@ STATE_LABELS: dict[PluginState, str] = {
 _WORST_FIRST: list[PluginState] = ["failed", "initializing", "ready", "stopped", "discovered"]
 
 
+def cause(error: str, path: str) -> str:
+    """Return an error without the plugin's path, which would push the reason out of sight."""
+    return error.removeprefix(f"{path} ").replace(path, "the plugin") if path else error
+
+
 class HistoryEntry(msgspec.Struct, frozen=True):
     """A timestamped entry in the history of a plugin instance."""
 
@@ -127,7 +132,7 @@ class Plugins:
                 instance.path = instance.path or plain(file.path)
                 if file.problem:
                     instance.state, instance.reason = "failed", "not usable"
-                    instance.error = plain(file.problem)
+                    instance.error = plain(cause(file.problem, file.path))
 
     def planned(self, event: TargetStarted, builtins: frozenset[str]) -> None:
         """Add an instance for each plugin in a target's plan."""
@@ -180,7 +185,10 @@ class Plugins:
         """Record that a plugin failed to initialize."""
         instance = self.get(event.plugin, event.target)
         instance.state = "failed"
-        instance.reason, instance.error = plain(event.reason), one_line(event.error)
+        instance.reason, instance.error = (
+            plain(event.reason),
+            one_line(cause(event.error, event.path)),
+        )
         instance.path = plain(event.path) or instance.path
         self._add_stderr_tail(instance, event.stderr_tail)
         instance.history.append(HistoryEntry(event.ts, f"failed: {instance.error}"))

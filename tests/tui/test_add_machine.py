@@ -109,3 +109,13 @@ async def test_a_password_is_never_stored_as_plain_text(
 async def test_the_form_explains_what_is_wrong(servers, known_hosts):
     async with submitted(servers.get(), name="here") as ui:
         await ui.sees("Add machine", "already has a host named here")
+
+
+async def test_a_refresh_shows_a_stored_key_even_if_the_login_fails(servers, known_hosts, tmp_path):
+    server = servers.get()
+    host = f"{{name: lobby, address: 127.0.0.1, port: {server.port}, username: nobody-here}}"
+    Path("preflight.yml").write_text(f"inventory: {{hosts: [{host}]}}")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("r")
+        await ui.sees("New host keys", fingerprint(server, tmp_path))
+    assert known_hosts.exists()

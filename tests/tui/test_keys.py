@@ -39,7 +39,8 @@ async def test_every_global_key_has_an_action(console: Opener) -> None:
 
 
 async def test_the_help_lists_every_key(console: Opener) -> None:
-    async with console(scene_lines("running"), size=(120, 140), keys=("question_mark",)) as ui:
+    size = 120, len(TABLE) * 2
+    async with console(scene_lines("running"), size=size, keys=("question_mark",)) as ui:
         assert isinstance(ui.app.screen, TextDialog)
         await ui.sees(*(key.text for key in TABLE))
         await ui.press("end")

@@ -33,6 +33,7 @@ from preflight.events.history import (
 from preflight.events.last_seen import LastSeenRecorder
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
+from preflight.plugins.last_known import LastKnownRecorder
 from preflight.plugins.launch import RunData
 from preflight.plugins.trace import WireTrace
 from preflight.request import save_request
@@ -93,6 +94,7 @@ class Engine:
 
         if not request.bundle:
             self.bus.add_sink(LastSeenRecorder(project))
+            self.bus.add_sink(LastKnownRecorder())
         state_key, recorder = self._open_state()
         self._config = self._run_config(state_key, recorder)
         _log.debug("recording in %s with %s", self.folder, self._config.settings)

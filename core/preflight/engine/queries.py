@@ -19,6 +19,7 @@ from preflight.plan.secrets import host_secrets
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import Discovery, PluginSearch, discover, search_path
 from preflight.plugins.inspection import Inspection, inspect
+from preflight.plugins.last_known import remember
 from preflight.plugins.pins import pin, read_pins
 from preflight.project.actions import Remotes, builtin_actions, find_action, project_actions
 from preflight.project.actions.lock import pins
@@ -51,9 +52,12 @@ async def inspect_plugins(discovery: Discovery, *, project: Path) -> list[Inspec
     Raises :class:`ConfigError` if ``preflight.yml`` cannot be read.
     """
     settings = msgspec.convert(find_project(project).settings.overrides(), Settings)
-    return await inspect(
+    inspections = await inspect(
         discovery.plugins, emit=lambda event: None, settings=settings, descriptors=DescriptorCache()
     )
+    for inspection in inspections:
+        remember(inspection)
+    return inspections
 
 
 def find_actions(project: Path) -> list[str]:

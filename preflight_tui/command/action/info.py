@@ -1,4 +1,4 @@
-"""``action info``: show an action's inputs and tasks."""
+"""``action info``: show an action's inputs and tasks, and a task that uses it."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.engine.queries import read_action
-from preflight.events import to_json
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.flags import add_output_flags
 from preflight_tui.command.shared.printing import print_json, print_table
+from preflight_tui.views.action_text import default_text, snippet, task_names
 from preflight_tui.views.sanitize import one_line, plain
 
 
@@ -24,7 +24,8 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Show one action."""
     action = read_action(args.name, project_folder(Path.cwd()))
-    tasks = [str(task.get("name") or next(iter(task), "")) for task in action.tasks]
+    tasks = task_names(action)
+    example = "\n".join(snippet(args.name, action))
     if args.output == "json":
         print_json(
             {
@@ -34,6 +35,7 @@ def run(args: Namespace) -> int:
                 "author": action.author,
                 "inputs": action.inputs,
                 "tasks": tasks,
+                "snippet": example,
             }
         )
         return 0
@@ -44,20 +46,12 @@ def run(args: Namespace) -> int:
     if action.inputs:
         print()
         rows = [
-            [
-                name,
-                spec.type or "any",
-                "required" if spec.required and spec.default is None else _default(spec.default),
-                spec.description,
-            ]
+            [name, spec.type or "any", default_text(spec), spec.description]
             for name, spec in action.inputs.items()
         ]
         print_table(["input", "type", "default", "description"], rows, wrap=True)
     print()
     for number, name in enumerate(tasks, 1):
         print(f"{number:>3}  {plain(name)}")
+    print(f"\nTo use it, add this to a playbook's tasks:\n\n{example}")
     return 0
-
-
-def _default(value: object) -> str:
-    return "" if value is None else to_json(value).decode()

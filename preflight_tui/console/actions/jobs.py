@@ -73,6 +73,9 @@ class Jobs:
             raise
         finally:
             result = await asyncio.to_thread(child.result)
+            if child.new_keys and self._app.is_running:
+                lines: list[Parts] = [[(plain(message), "")] for message in child.new_keys]
+                self._app.push_screen(TextDialog("New host keys", lines))
         if not isinstance(result, Path) and result.code:
             self.answers.clear()  # one of them may have been mistyped
         return result

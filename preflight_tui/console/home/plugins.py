@@ -8,21 +8,23 @@ from msgspec import structs
 
 from preflight.engine.queries import find_plugins, inspect_plugins
 from preflight.errors import ConfigError
+from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, PluginSearch
-from preflight.plugins.inspection import Inspection
+from preflight.plugins.last_known import LastKnown, last_known
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.interface import display_path
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.views.cells import aligned, fit_width
+from preflight_tui.views.fleet import format_age
 from preflight_tui.views.parts import Parts, label
 from preflight_tui.views.plugin_text import HINTS, capability_lines
-from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, PluginState
+from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, PluginState, cause
 from preflight_tui.views.sanitize import one_line, plain, plain_output
 from preflight_tui.views.schema_fields import fields_of
 
 
 class ProjectPluginsScreen(HomeScreen):
-    """Lists the plugins on the search path and shows their handshakes."""
+    """Lists the plugins on the search path with what their last start showed."""
 
     TAB = "plugins"
     BINDINGS = bindings("installed")
@@ -30,7 +32,7 @@ class ProjectPluginsScreen(HomeScreen):
 
     def __init__(self) -> None:
         super().__init__()
-        self.inspections: dict[DiscoveredPlugin, Inspection] = {}
+        self._known: dict[str, LastKnown | None] = {}
         self._discovery = Discovery(directories=[], plugins=[], skipped=[])
         self._plugins: dict[str, DiscoveredPlugin] = {}
         self._discovered_for: object = None
@@ -40,6 +42,10 @@ class ProjectPluginsScreen(HomeScreen):
         """Search for plugins. Raises :class:`ConfigError` if their pins cannot be read."""
         search = PluginSearch(beside=self.home.executable_folder)
         return find_plugins(search, project=self.home.folder)
+
+    def recall(self, plugin: DiscoveredPlugin) -> LastKnown | None:
+        """Return the result of a plugin's last start."""
+        return last_known(plugin.path)
 
     def _reload(self) -> None:
         try:
@@ -52,31 +58,47 @@ class ProjectPluginsScreen(HomeScreen):
             name = file.path.name.removeprefix(PREFIX)
             unusable = DiscoveredPlugin(name=name, path=file.path, source="", problem=file.reason)
             self._plugins[str(file.path)] = unusable
+        self._known = {path: self.recall(plugin) for path, plugin in self._plugins.items()}
 
     def _state(self, plugin: DiscoveredPlugin) -> tuple[PluginState, str]:
         """Return a plugin's state, and its version or the reason for its failure."""
-        inspection = self.inspections.get(plugin)
-        if str(plugin.path) in self.home.jobs.activities:
+        known, path = self._known.get(str(plugin.path)), str(plugin.path)
+        if path in self.home.jobs.activities:
             return "initializing", ""
-        if inspection is None:
-            return "failed" if plugin.problem else "discovered", plugin.problem
-        if inspection.handshake is None:
-            return "failed", inspection.error.partition("\n")[0].removesuffix("; stderr:")
-        return "ready", f"version {inspection.handshake.version}"
+        if plugin.problem:
+            return "failed", cause(plugin.problem, path)
+        if known is None:
+            return "discovered", ""
+        if not known.describes(plugin.path):
+            return "discovered", "its file has changed since"
+        if known.error:
+            return "failed", cause(known.error, path).partition("\n")[0].removesuffix("; stderr:")
+        return "ready", f"version {known.version}"
+
+    def _age(self, timestamp: str) -> str:
+        age = format_age(timestamp, self.home.now())
+        return "just now" if age == "now" else f"{age} ago"
 
     def show_list(self) -> None:
-        """Show each plugin's state."""
+        """Show each plugin's last known state."""
         if self._discovered_for is not self.home.overview:
             self._discovered_for = self.home.overview
             self._reload()
         plugins = self._plugins.values()
         heading, *names = aligned(["plugin", *(plain(plugin.name) for plugin in plugins)], 24)
-        lines: list[Parts] = [[(f"{heading}  state", "muted")]]
+        lines: list[Parts] = [[(f"{heading}  {'state':<15}last start", "muted")]]
         for plugin, name in zip(plugins, names, strict=True):
             state, note = self._state(plugin)
             symbol, style = SYMBOLS[state]
-            text = fit_width(f"{symbol} {STATE_LABELS[state]}", 16)
-            lines.append([(f"{name}  ", "bold"), (text, style), (one_line(note), "muted")])
+            known = self._known.get(str(plugin.path))
+            lines.append(
+                [
+                    (f"{name}  ", "bold"),
+                    (fit_width(f"{symbol} {STATE_LABELS[state]}", 15), style),
+                    (fit_width(self._age(known.at) if known else "never", 12), "muted"),
+                    (one_line(note), "" if state == "failed" else "muted"),
+                ]
+            )
         self.list_pane.frame(f"Plugins ({len(plugins)} discovered)")
         self.set_rows(list(self._plugins), lines)
 
@@ -93,16 +115,42 @@ class ProjectPluginsScreen(HomeScreen):
             self.detail.show([[(one_line(self._error), "error")]] if self._error else lines)
             return
         state, note = self._state(plugin)
-        pinned = ("  pinned" if plugin.pin else "", "muted")
-        lines = [label("path", [(plain(display_path(plugin.path)), ""), pinned])]
+        known = self._known.get(self.selected)
+        lines = []
         if state == "failed":
             lines.append(label("error", [(one_line(note), "error")]))
-        elif state == "discovered":
+            if known and known.reason in HINTS and not plugin.problem:
+                lines.append(label("fix", [(HINTS[known.reason], "")]))
+        pinned = ("  pinned" if plugin.pin else "", "muted")
+        lines.append(label("path", [(plain(display_path(plugin.path)), ""), pinned]))
+        if known and known.ready_at:
+            lines += self._handshake_lines(plugin, known)
+        if known and known.stderr_tail:
+            lines += _section("stderr", [[(plain_output(line), "")] for line in known.stderr_tail])
+        if state == "discovered":
             hint = f"Press {self.key('plugin.inspect')} to start it and read its handshake."
             lines += [[], [(hint, "muted")]]
-        if plugin in self.inspections:
-            lines += _inspection_lines(self.inspections[plugin])
         self.detail.show(lines)
+
+    def _handshake_lines(self, plugin: DiscoveredPlugin, known: LastKnown) -> list[Parts]:
+        age = (f"  as of {self._age(known.ready_at)}", "muted")
+        lines = [
+            label("version", [(plain(known.version), ""), age]),
+            label("protocol", [(str(known.protocol_version), "")]),
+            *capability_lines(known.capabilities, []),
+        ]
+        if (descriptor := DescriptorCache().get(plugin)) is None:
+            return lines
+        params: list[Parts] = [
+            [
+                (plain(field.name), "bold"),
+                (plain(f" {field.type}{', required' if field.required else ''}"), "in"),
+                (plain(f" = {field.default}") if field.default else "", ""),
+                (one_line(f"  {field.description}"), "muted"),
+            ]
+            for field in fields_of(descriptor.params_schema or {})
+        ]
+        return lines + _section("params", params or [[("none declared", "muted")]])
 
     def on_list_pane_opened(self) -> None:
         """Move to the details, so that they can be scrolled."""
@@ -118,34 +166,13 @@ class ProjectPluginsScreen(HomeScreen):
         async def inspect() -> None:
             only = structs.replace(self._discovery, plugins=[plugin])
             try:
-                (self.inspections[plugin],) = await inspect_plugins(only, project=self.home.folder)
+                await inspect_plugins(only, project=self.home.folder)
             except ConfigError as exc:
                 self.notify(one_line(str(exc)), severity="error")
+            self._reload()
 
         self.home.jobs.start(self.selected, f"starting {plain(plugin.name)}", inspect)
 
 
-def _inspection_lines(inspection: Inspection) -> list[Parts]:
-    lines: list[Parts] = []
-    if (handshake := inspection.handshake) is not None:
-        lines.append(label("protocol", [(str(handshake.protocol_version), "")]))
-        lines += capability_lines(handshake.capabilities, list(handshake.capabilities.host))
-        params: list[Parts] = [
-            [
-                (plain(field.name), "bold"),
-                (plain(f" {field.type}{', required' if field.required else ''}"), "in"),
-                (plain(f" = {field.default}") if field.default else "", ""),
-                (one_line(f"  {field.description}"), "muted"),
-            ]
-            for field in fields_of(handshake.params_schema or {})
-        ]
-        lines += _section("params", params, "none declared")
-    elif inspection.reason in HINTS:
-        lines.append(label("fix", [(HINTS[inspection.reason], "")]))
-    stderr: list[Parts] = [[(plain_output(line), "")] for line in inspection.stderr_tail]
-    return lines + _section("stderr", stderr, "empty")
-
-
-def _section(name: str, lines: list[Parts], if_empty: str) -> list[Parts]:
-    shown = lines or [[(if_empty, "muted")]]
-    return [label("" if index else name, line) for index, line in enumerate(shown)]
+def _section(name: str, lines: list[Parts]) -> list[Parts]:
+    return [label("" if index else name, line) for index, line in enumerate(lines)]

@@ -115,6 +115,12 @@ class Session:
             if isinstance(screen, BaseScreen):
                 screen.show()
 
+    async def move_to(self, folder: Path) -> None:
+        """Make another project's folder the working directory, and show that project."""
+        os.chdir(folder)
+        self._start_folder, self.choices = folder, Choices()
+        await self.reload()
+
     def go(self, tab: str, row: str = "") -> None:
         """Open a tab, and select the row with the given ID."""
         self._tab = tab

@@ -25,6 +25,12 @@ def _plugins_screen() -> BaseScreen:
     return ProjectPluginsScreen()
 
 
+def _actions_screen() -> BaseScreen:
+    from preflight_tui.console.home.action_browser import ActionsScreen  # slow import
+
+    return ActionsScreen()
+
+
 SCREENS: dict[str, Callable[[], BaseScreen]] = {
     "targets": TargetsScreen,
     "broken": BrokenProjectScreen,
@@ -32,6 +38,7 @@ SCREENS: dict[str, Callable[[], BaseScreen]] = {
     "playbooks": PlaybooksScreen,
     "plugins": _plugins_screen,
     "runs": ProjectRunsScreen,
+    "actions": _actions_screen,
 }
 
 

@@ -10,8 +10,9 @@ from preflight_tui.views.parts import Parts
 
 _OPTIONS = {
     "demo": (
-        "Watch the demo",
-        "Sets up three simulated kiosks on this machine, in a separate folder.",
+        "Explore the demo",
+        "Opens six simulated kiosks on this machine, in a separate folder: two have",
+        "drifted, one plugin is broken, and there is a slow task to cancel.",
         "It contacts no other machine and writes nothing here.",
     ),
     "init": (
@@ -39,17 +40,21 @@ class WelcomeScreen(HomeScreen):
     def show_detail(self) -> None:
         """Describe the selected option."""
         title, *text = _OPTIONS[self.selected]
-        command: Parts = [("$ ", "muted"), (f"preflight-tui {self.selected}", "in")]
+        lines: list[Parts] = [[(line, "")] for line in text]
+        if self.selected == "init":
+            lines += [[], [("$ ", "muted"), ("preflight-tui init", "in")]]
         self.detail.frame(title)
-        self.detail.show([*([(line, "")] for line in text), [], command])
+        self.detail.show(lines)
 
     async def on_list_pane_opened(self) -> None:
         """Run the selected option."""
         await self.run_action(self.selected)
 
     def action_demo(self) -> None:
-        """Run the demo."""
-        self.home.app.start_run(["demo"])
+        """Open the demo fleet."""
+        from preflight_tui.console.home.demo_tour import open_demo  # slow import
+
+        open_demo(self.home)
 
     def action_init(self) -> None:
         """Create a project in the working directory and open it."""

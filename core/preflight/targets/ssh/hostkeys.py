@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.system.locks import file_lock
 from preflight.system.paths import expand_user
+from preflight.targets.connect_steps import announce_new_key
 
 if TYPE_CHECKING:
     from preflight.system.asyncssh_adapter import asyncssh
@@ -103,6 +104,7 @@ class KnownHosts:
             return HostKeyResult(
                 accepted=True, is_new=True, save_error=f"{self.path}: {exc.strerror or exc}"
             )
+        announce_new_key(f"stored the new host key of {name} in {self.path}: {_describe(key)}")
         return HostKeyResult(accepted=True, is_new=True)
 
     def check_authority(self, address: str, port: int, key: asyncssh.SSHKey) -> HostKeyResult:

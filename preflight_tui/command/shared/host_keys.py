@@ -1,0 +1,23 @@
+"""Tell the operator about the host keys that a command stores."""
+
+from __future__ import annotations
+
+import json
+from argparse import Namespace
+from contextlib import AbstractContextManager, suppress
+
+from preflight.targets.connect_steps import observe_new_keys
+from preflight_tui.command.shared.printing import print_error
+from preflight_tui.command.shared.prompts import launcher_channel
+
+
+def announce_new_keys(args: Namespace) -> AbstractContextManager[None]:
+    """Report each key stored in this block on stderr, and to the console that started us."""
+
+    def announce(message: str) -> None:
+        print_error(message)
+        if args.engine_ready_fd >= 0:
+            with suppress(OSError):
+                launcher_channel(args.engine_ready_fd).sendall(f"*{json.dumps(message)}\n".encode())
+
+    return observe_new_keys(announce)

@@ -1,0 +1,61 @@
+"""What the plugins and actions tabs remember and offer."""
+
+import time
+from pathlib import Path
+
+import pytest
+
+from preflight.engine.queries import read_action
+from preflight.project.actions import builtin_actions
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.demo.playbook import plugin_folder
+from preflight_tui.views.action_text import snippet
+from tests.support.command import preflight
+from tests.tui.harness import open_app
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def _project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("TMUX", raising=False)
+    Path("preflight.yml").write_text("project: p\n")
+
+
+async def test_the_last_start_of_a_plugin_is_remembered_with_its_age(tmp_path):
+    plugin = tmp_path / "plugins/preflight-plugin-slow_probe"
+    plugin.parent.mkdir()
+    plugin.write_bytes((plugin_folder() / plugin.name).read_bytes())
+    plugin.chmod(0o755)
+    app = ConsoleApp()
+    async with open_app(app) as ui:
+        await ui.press("3", "i")
+        await ui.sees("✓ ready", "just now")
+    app = ConsoleApp()
+    app.home.now = lambda: time.time() + 7300
+    async with open_app(app) as ui:
+        await ui.press("3")
+        await ui.sees("✓ ready", "as of 2h ago", "agreed     batch", "seconds")
+        plugin.write_text("#!/bin/sh\nexit 3\n")
+        await ui.press("ctrl+r")
+        await ui.sees("not started", "its file has changed since")
+        await ui.press("i")
+        await ui.sees("✗ failed", "error      exited", "agreed     batch")
+        assert ui.text.index("before responding") < ui.text.index(plugin.name)
+
+
+async def test_a_task_is_copied_as_action_info_prints_it(tmp_path):
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("5")
+        await ui.sees("uses: preflight/autologin")
+        await ui.press("y")
+        assert ui.app.clipboard.startswith("- name: ")
+        assert ui.app.clipboard in preflight(tmp_path, "action", "info", "preflight/autologin").out
+
+
+def test_every_snippet_is_a_valid_task_once_filled_in(tmp_path):
+    lines = [line for ref in builtin_actions() for line in snippet(ref, read_action(ref, tmp_path))]
+    Path("site.yml").write_text("\n".join(["tasks:", *lines]).replace(': ""', ": x"))
+    result = preflight(tmp_path, "validate", "site.yml")
+    assert result.code == 0, result.out + result.err
