@@ -10,6 +10,7 @@ from hypothesis import HealthCheck, settings
 from hypothesis.strategies import text
 
 from tests.support.isolation import isolate
+from tests.support.labs import RUN_SLOW
 
 # The same examples each time, however busy the machine is.
 settings.register_profile(
@@ -43,6 +44,10 @@ def pytest_collection_modifyitems(config, items) -> None:
 
 
 def pytest_configure(config) -> None:
+    if config.getoption("--run-slow"):
+        os.environ[RUN_SLOW] = "1"
+        if config.args_source is config.ArgsSource.TESTPATHS:
+            config.args = ["tests"]
     config.addinivalue_line("markers", "slow: runs only with --run-slow")
     # A false alarm: Hypothesis cannot see references from objects that gc.freeze() has frozen.
     config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random` was passed")

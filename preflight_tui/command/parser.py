@@ -200,7 +200,7 @@ def _foreign_flag_error(unknown: Sequence[str]) -> str:
         for name, command in _leaf_commands(COMMANDS)
         if flag in build_parser(command, name).options
     ]
-    listing = join_truncated(commands, _MAX_LISTED)
+    listing = join_truncated(sorted(commands), _MAX_LISTED)
     return f"{flag} does not apply here: it is for {listing}" if commands else ""
 
 

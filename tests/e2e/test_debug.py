@@ -86,6 +86,6 @@ def test_configuration_error_logs_its_origin_but_not_the_file(site):
 def test_engine_of_a_console_logs_to_its_file(site, monkeypatch):
     site.playbook(sh("true"))
     monkeypatch.chdir(site.folder)
-    folder = engine_process.start(["apply", "site.yml", "--debug"])
+    folder = engine_process.start(["apply", "site.yml", "--debug"], {})
     preflight(site.folder, "attach", str(folder))
     assert "preflight.events: task_finished" in (folder / "engine.log").read_text()

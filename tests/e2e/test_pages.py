@@ -18,6 +18,7 @@ from tests.support.pages import (
     blocks,
     commands,
     files,
+    pattern_of,
     sandbox_skip_reason,
 )
 
@@ -29,10 +30,9 @@ EXCLUDED = {
     r"preflight wake.*": "broadcasts to the network; see test_wake.py",
     r"preflight screenshot.*": "needs a display; see ssh/test_screenshot.py",
     r"preflight-tui attach": "needs a run in progress",
-    r"pip .*": "needs a package registry",
     r"preflight stage site.yml --python .*": "needs a Windows Python; see test_windows_stick.py",
     r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
-    r"uv (sync|run pytest)": "runs these tests",
+    r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"python -m preflight_tui\S+\.(page|module_reference)": "modifies the checkout",
     r"python (tests/bench/|-m tests\.bench\.).*": "slow benchmark",
@@ -76,7 +76,7 @@ EXPECTED_OUTPUT = {
     "uv run preflight-tui --no-ui demo": r"tasks \d+ ok, \d+ skipped; exit 0\n$",
     "preflight validate site.yml": r"^site.yml: ok; targets 1, tasks 3\n$",
     "preflight plan site.yml": r"1 .* Create the folder\n.* 2 .*\n.* 3 .*\n$",
-    "preflight check site.yml": r"\+lobby\n(?s:.*); tasks 3 would change; exit 0\n$",
+    "preflight check site.yml": r"to lobby\n(?s:.*); tasks 3 would change; exit 0\n$",
     "preflight apply site.yml": r"tasks 2 ok, 1 changed; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 2 ok, 1 changed; exit 0\n$",
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
@@ -147,7 +147,7 @@ def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
         else:
             result = sandbox.run(command)
             assert result.code == 0, f"{command}\n{result.out}{result.err}"
-            assert example.output in result.out
+            assert re.search(pattern_of(example.output), result.out), f"{command}\n{result.out}"
             assert re.search(EXPECTED_OUTPUT.get(example.command, ""), result.out), (
                 f"{command}\n{result.out}"
             )

@@ -8,10 +8,14 @@ from pathlib import Path
 import pytest
 
 LABS = Path(os.environ.get("PREFLIGHT_LABS") or Path.home() / ".cache" / "preflight-labs")
+RUN_SLOW = "PREFLIGHT_RUN_SLOW"
+"""The environment variable that is set by ``--run-slow``."""
 
 
 def require_lab(name: str) -> Path:
     """Return the directory of a lab. A missing lab skips the test, or fails it in ``.ci/run``."""
+    if RUN_SLOW not in os.environ:
+        pytest.skip(f"the {name} lab is used only with --run-slow")
     if (LABS / name / ".ready").exists():
         return LABS / name
     reason = f"the {name} lab is not installed: run tests/labs/{name}.sh"

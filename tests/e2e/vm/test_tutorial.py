@@ -1,7 +1,4 @@
-"""Follow docs/tutorial.md on a fresh Debian, and compare the output of each step with the page.
-
-On the page, a line with only ``…`` stands for omitted lines. Times and run IDs may differ.
-"""
+"""Follow docs/tutorial.md on a fresh Debian, and compare the output of each step with the page."""
 
 import re
 import shlex
@@ -24,11 +21,6 @@ dpkg-deb --build /tmp/browser && dpkg -i /tmp/browser.deb
 """
 
 
-def pattern_of(output):
-    text = re.sub(r"\d\d:\d\d:[\d.]+|\d{8}-\d{6}-\w{4}|\b[\d.]+ ?m?s\b", "\0", output)
-    return re.escape(text).replace("\0", ".+").replace(re.escape("…\n"), r"(?:.*\n)*?")
-
-
 def test_each_step_prints_what_the_page_shows(tmp_path):
     (tmp_path / "vm").mkdir()
     (tmp_path / "home/.ssh").mkdir(parents=True)
@@ -47,7 +39,7 @@ def test_each_step_prints_what_the_page_shows(tmp_path):
                 outcome = process.end()
             assert outcome.code == 0, outcome.out + outcome.err
             output = outcome.out.replace(f"127.0.0.1:{vm.port}", "192.0.2.10") + "\n"
-            assert re.fullmatch(pattern_of(shown), output), output
+            assert re.fullmatch(pages.pattern_of(shown), output), output
         assert vm.run("cat /srv/kiosk/index.html") == "<h1>Welcome to the lobby</h1>"
         vm.run("systemctl daemon-reload && systemctl restart getty@tty1")
         vm.wait_for("who | grep '^visitor .*tty1'")
