@@ -75,7 +75,7 @@ INTERACTIVE = {
 EXPECTED_OUTPUT = {
     "uv run preflight-tui --no-ui demo": r"tasks \d+ ok, \d+ skipped; exit 0\n$",
     "preflight validate site.yml": r"^site.yml: ok; targets 1, tasks 3\n$",
-    "preflight plan site.yml": r"1 .* Create the folder\n.* 2 .*\n.* 3 .*\n$",
+    "preflight plan site.yml": r"1 .* Folder\n.* 2 .*\n.* 3 .*\n$",
     "preflight check site.yml": r"to lobby\n(?s:.*); tasks 3 would change; exit 0\n$",
     "preflight apply site.yml": r"tasks 2 ok, 1 changed; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 2 ok, 1 changed; exit 0\n$",
