@@ -12,7 +12,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from textual.binding import BindingType
-from textual.command import CommandPalette
 from textual.screen import Screen
 
 from preflight.errors import EXIT_BUG
@@ -20,7 +19,7 @@ from preflight.events.history import RECORD_NAME, read_run
 from preflight.run.link.protocol import is_listening
 from preflight_tui.console.actions import cancel
 from preflight_tui.console.actions.jobs import Jobs
-from preflight_tui.console.actions.palette import Command, Commands
+from preflight_tui.console.actions.palette import Command, Commands, Palette
 from preflight_tui.console.engine_process import with_run_id
 from preflight_tui.console.feed.source import RunSource, open_folder
 from preflight_tui.console.interface import Options
@@ -185,9 +184,8 @@ class ConsoleApp(RunConsole):
             self.push_screen(HelpDialog(self.screen, self.key_overrides, at_home=self.at_home))
 
     def action_command_palette(self) -> None:
-        if not CommandPalette.is_open(self):  # pyright: ignore[reportArgumentType]
-            hint = "A command, target, group, playbook, plugin or run"
-            self.push_screen(CommandPalette(placeholder=hint, id="--command-palette"))
+        if not isinstance(self.screen, Palette):
+            self.push_screen(Palette())
 
     async def named_commands(self) -> list[Command]:
         """Return the palette's entries for the project, which a recorded scenario does not have."""

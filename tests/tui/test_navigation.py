@@ -111,6 +111,8 @@ async def test_help_begins_with_the_keys_of_the_screen_or_dialog(console):
         await ui.press("y")
         assert isinstance(ui.app.screen, ChoiceDialog)
         assert not ui.feed.cancels
+        await ui.press("escape", "colon", "f1")
+        await ui.sees("run the selected entry")
 
 
 async def test_the_theme_is_saved_and_the_flag_overrides_it(console):

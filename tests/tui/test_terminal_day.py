@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.ssh_fixtures import open_folder
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, Tmux, record, tmux
 
@@ -21,6 +22,13 @@ tasks:
   - name: Slow task
     shell: {cmd: sh, args: [-c, 'echo "waiting $((6*7))"; exec sleep 300']}
 """
+
+
+@pytest.fixture
+def shared():
+    """A folder that the server's account can write to."""
+    with open_folder() as path:
+        yield path
 
 
 def write_inventory(folder: Path, server, **fields: object) -> None:
@@ -42,8 +50,8 @@ def start(terminal: Tmux, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)], ids=["80x24", "160x45"])
 @pytest.mark.parametrize("device", ["keys", "mouse"])
-def test_add_check_review_apply_cancel_and_return(tmp_path, servers, size, device):
-    folder, greeting, output = tmp_path / "museum", tmp_path / "greeting", tmp_path / "output"
+def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, size, device):
+    folder, greeting, output = tmp_path / "museum", shared / "greeting", tmp_path / "output"
     folder.mkdir()
     server = servers.get()
     (folder / "preflight.yml").write_text("project: museum\n")
@@ -82,7 +90,9 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, size, devic
         step("y", ["Apply them", "▸ a y"], "APPLY", "waiting 42")
         assert greeting.read_text() == "hello"
         step("c", ["c cancel"], "Keep running")
-        step("y", ["Cancel this task", "▸ c y"], "CANCELLED")
+        step("C", ["Cancel the whole run", "▸ C"], "CANCELLED", "esc close")
+        step("y", ["preflight"])  # beside the dialog
+        terminal.lacks("esc close")
         step("H", ["Home"], "Targets (1)", "1 marked", "cancelled")
         assert LEAVE_ALTERNATE_SCREEN not in output.read_bytes()
         step("q", ["q quit"], "exit code 130")

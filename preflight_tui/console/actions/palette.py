@@ -5,13 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from heapq import nlargest
-from typing import NamedTuple, Protocol, cast
+from typing import ClassVar, NamedTuple, Protocol, cast
 
-from textual.command import DiscoveryHit, Hit, Hits, Provider
+from textual.binding import BindingType
+from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import SECTIONS, TABLE, bound_actions, key_name, section_of
+from preflight_tui.console.keys.table import (
+    SECTIONS,
+    TABLE,
+    bindings,
+    bound_actions,
+    key_name,
+    section_of,
+)
 
 _MAX_HITS = 30
 
@@ -35,6 +43,16 @@ class HasNames(Protocol):
     async def named_commands(self) -> list[Command]:
         """Return the entries for the things in the project."""
         ...
+
+
+class Palette(CommandPalette):
+    """Textual's palette, with the help key."""
+
+    BINDINGS: ClassVar[list[BindingType]] = bindings("dialog")
+
+    def __init__(self) -> None:
+        hint = "A command, target, group, playbook, plugin or run"
+        super().__init__(placeholder=hint, id="--command-palette")
 
 
 class Commands(Provider):

@@ -16,7 +16,7 @@ from preflight_tui.console.keys.table import (
     names,
     section,
 )
-from preflight_tui.console.screens.dialogs import Dialog, TextDialog
+from preflight_tui.console.screens.dialogs import Dialog, TextDialog, dialog_key
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.states import legend
@@ -35,6 +35,10 @@ class HelpDialog(TextDialog):
         keys = screen.hints() if isinstance(screen, BaseScreen | Dialog) else []
         if isinstance(screen, BaseScreen):
             keys = _main_keys(keys, "home" if at_home else "app")
+        keys = keys or [
+            dialog_key("enter", "run the selected entry"),
+            dialog_key("escape", "close"),
+        ]
         lines: list[Parts] = [[("here", "title")], *map(self._key_line, keys)]
         lines += self._home_lines() if at_home else self._run_lines()
         super().__init__("Keys", lines, indent=_KEY_WIDTH)
