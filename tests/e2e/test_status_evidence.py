@@ -73,6 +73,11 @@ def test_exit_codes_for_unchecked_pending_and_in_order(site):
     assert " none " in site.run("status", "--exit-code")
 
 
+def test_a_playbook_in_indented_json_is_found(site):
+    site.write("site.yml", json.dumps({"targets": ["here"], "tasks": [PAGE]}, indent=2))
+    assert verdict(site) == (None, {"unchecked": ["page"]})
+
+
 def test_overrides_are_no_evidence_for_the_plain_playbook(site):
     site.write("config", "9")
     site.run("check", "site.yml")

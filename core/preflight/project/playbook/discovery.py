@@ -12,7 +12,7 @@ from preflight.project.root import CONFIG_NAME
 _MAX_DEPTH = 3
 _HEAD_BYTES = 256 * 1024
 _SKIPPED_FOLDERS = ("actions", "group_vars", "host_vars", "node_modules", "venv")
-_PLAYBOOK_KEY = re.compile(rb"""(^|[\r\n{,])["']?(tasks|import)["']?\s*:""")
+_PLAYBOOK_KEY = re.compile(rb"""(^|[\r\n]|[{,]\s*)["']?(tasks|import)["']?\s*:""")
 
 
 def find_playbooks(project: Path) -> list[Path]:
