@@ -8,13 +8,23 @@ from pathlib import Path
 import msgspec
 
 from preflight.engine.findings import Assessment, Cause, Gap, PendingTask
+from preflight.engine.queries import read_action
 from preflight.engine.status import TargetStatus
 from preflight.engine.target_history import Result, TargetHistory
 from preflight.errors import Problem
-from preflight.events import Change, Counts, RunFinished, RunStarted, TargetCounts, TargetInfo
+from preflight.events import (
+    Capabilities,
+    Change,
+    Counts,
+    RunFinished,
+    RunStarted,
+    TargetCounts,
+    TargetInfo,
+)
 from preflight.events.history import PastRun
 from preflight.events.last_seen import Sighting
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
+from preflight.plugins.last_known import LastKnown
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
@@ -22,6 +32,7 @@ from preflight.project.inventory.variable_files import Layer
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home import tabs
+from preflight_tui.console.home.action_browser import ActionsScreen
 from preflight_tui.console.home.model import Overview
 from preflight_tui.console.home.plugins import ProjectPluginsScreen
 from preflight_tui.console.home.preview import Evidence
@@ -149,6 +160,31 @@ class _FixedPlugins(ProjectPluginsScreen):
         ]
         return Discovery(directories=[], plugins=plugins, skipped=[])
 
+    def recall(self, plugin: DiscoveredPlugin) -> LastKnown | None:
+        shared = ["batch", "diff", "params-schema"]
+        ready = LastKnown(
+            at=_ago(35),
+            ready_at=_ago(35),
+            version="1.4.0",
+            protocol_version=2,
+            capabilities=Capabilities(host=[*shared, "chunks"], plugin=shared, negotiated=shared),
+        )
+        failed = msgspec.structs.replace(
+            ready,
+            ready_at=_ago(4400),
+            reason="plugin_start",
+            error=f"{plugin.path} exited with status 1 before responding to initialize",
+            stderr_tail=["cannot open COM3: the port is in use"],
+        )
+        return {"signage": ready, "projector": failed}.get(plugin.name)
+
+
+class _FixedActions(ActionsScreen):
+    def load(self) -> None:
+        names = ("autologin", "windows-browser", "windows-power", "windows-quiet-mode")
+        refs = [f"preflight/{name}" for name in names]
+        self.actions = {ref: read_action(ref, Path()) for ref in refs}
+
 
 _CHANGES = {
     _TASKS[2]: [Change(path="C:\\Kiosk\\slides\\04-spring.png", after="1.2 MB")],
@@ -199,5 +235,10 @@ class FixedHome(ConsoleApp):
 
     def __init__(self, scene: str, options: Options) -> None:
         super().__init__(None, options)
-        screens = {**tabs.SCREENS, "plugins": _FixedPlugins, "targets": _fixed_targets}
+        screens = {
+            **tabs.SCREENS,
+            "plugins": _FixedPlugins,
+            "actions": _FixedActions,
+            "targets": _fixed_targets,
+        }
         self.home = _FixedSession(self, self.jobs, HOME_SCENES[scene](), screens, _NOW.timestamp)

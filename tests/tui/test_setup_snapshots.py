@@ -1,0 +1,41 @@
+"""Snapshots of the dialogs that follow a contact with a machine, or the demo's set-up."""
+
+from pathlib import PurePosixPath
+
+import pytest
+
+from preflight.engine.doctor.report import Report
+from preflight.project.inventory.hosts import Host
+from preflight_tui.console.home.add_machine import WideChoiceDialog, host_key_lines, report_lines
+from preflight_tui.console.home.demo_tour import suggestions
+from preflight_tui.console.screens.dialogs import Answer
+from screenshots.draw import Shot, capture, create_app
+from tests.tui.test_snapshots import pytestmark as pytestmark
+
+
+def host_key(_home):
+    fingerprint = "SHA256:uNiVztksCsDhcc0u9e8BujQXVUpKZIDTMczCvj3tD2s"
+    file = PurePosixPath("/home/kim/.ssh/known_hosts")
+    lines = host_key_lines("192.0.2.43:22", "ssh-ed25519", fingerprint, file)
+    return WideChoiceDialog("New host key", lines, Answer("y", "Trust this key"), decline="Cancel")
+
+
+def diagnosis(_home):
+    report = Report(Host(name="shop-03"))
+    for step in ("settings", "name", "port", "host key"):
+        report.add(step, "ok")
+    report.add("login", "failed", "192.0.2.43:22 refused the login of admin")
+    answers = Answer("e", "Change the details"), Answer("a", "Add it anyway")
+    lines = report_lines(report.results)
+    return WideChoiceDialog("shop-03 failed the test", lines, *answers, decline="Cancel")
+
+
+@pytest.mark.parametrize("dialog", [host_key, diagnosis, suggestions])
+def test_dialog_matches_snapshot(dialog, snap_compare):
+    shot = Shot("museum")
+
+    async def before(pilot):
+        await pilot.app.push_screen(dialog(pilot.app.home))
+        await capture(pilot, shot)
+
+    assert snap_compare(create_app(shot), terminal_size=shot.size, run_before=before)
