@@ -7,7 +7,7 @@ import yaml
 from preflight.events import to_json
 from preflight.project.playbook.raw import RawAction
 from preflight.project.templating.inputs import Input
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.sanitize import plain
 
 _PLACEHOLDERS = {"bool": "false", "int": "0"}
 
@@ -31,7 +31,7 @@ def task_names(action: RawAction) -> list[str]:
 
 def snippet(ref: str, action: RawAction) -> list[str]:
     """Return the lines of a task that uses the action. Optional inputs are comments."""
-    title = one_line(action.description).removesuffix(".") or ref
+    title = ref.rpartition("/")[2].partition("@")[0].replace("-", " ").capitalize()
     lines = [f"- name: {_scalar(title)}", f"  uses: {_scalar(ref)}"]
     inputs = sorted(action.inputs.items(), key=lambda item: not is_required(item[1]))
     if inputs:

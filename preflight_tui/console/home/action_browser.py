@@ -41,11 +41,6 @@ class ActionsScreen(HomeScreen):
     TAB = "actions"
     BINDINGS = bindings("actions")
     HINTS: ClassVar = {"home.copy": "copy the task", "nav.next": "pane", "home.reload": "reload"}
-    DEFAULT_CSS = """
-    ActionsScreen.-wide #body { layout: horizontal; }
-    ActionsScreen.-wide #list { width: 1fr; height: 1fr; max-height: 100%; }
-    ActionsScreen.-wide #detail { width: 1fr; }
-    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -95,7 +90,8 @@ class ActionsScreen(HomeScreen):
 
 
 def _lines(ref: str, action: RawAction) -> list[Parts]:
-    lines: list[Parts] = [
+    lines: list[Parts] = [[(one_line(action.description), "")], []] if action.description else []
+    lines += [
         [(line, "muted" if line.lstrip().startswith("#") else "in")]
         for line in snippet(ref, action)
     ]

@@ -26,7 +26,7 @@ _TABS = [
     Tab("playbooks", "home.playbooks", "Playbooks"),
     Tab("plugins", "home.plugins", "Plugins"),
     Tab("runs", "home.runs", "Runs"),
-    Tab("actions", "home.actions", "Actions"),
+    Tab("actions", "home.action_list", "Actions"),
     Tab("last run", "home.last_run", "Last run"),
 ]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from preflight.errors import ConfigError
 from preflight_tui.console.engine_process import ChildExit
@@ -12,12 +13,12 @@ from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.demo import fleet
 from preflight_tui.views.parts import Parts
 
-_SUGGESTIONS = {
-    "home.targets": "Two kiosks have drifted. Select one to see how.",
-    "home.playbooks": "Review site.yml, and pick the changes to apply.",
-    "home.plugins": "The projector's plugin is broken. Read why.",
-    "home.actions": "Browse the ready-made actions for real kiosks.",
-}
+_SUGGESTIONS = (
+    ("1", "targets", "See how two kiosks have drifted"),
+    ("2", "playbooks", "Review site.yml, and pick the changes to apply"),
+    ("3", "plugins", "Read why the projector's plugin fails"),
+    ("5", "actions", "Browse the ready-made actions for real kiosks"),
+)
 
 
 def open_demo(home: Session) -> None:
@@ -43,14 +44,11 @@ def open_demo(home: Session) -> None:
 
 def suggestions(home: Session) -> ChoiceDialog:
     """Return the dialog that introduces the fleet."""
-    keys = home.app.key_overrides
-    lines: list[Parts] = [[("The kiosks are folders on this machine, so try anything.", "")], []]
-    lines += [
-        [(f" {key_name(name, keys):<5}", "key"), (text, "")] for name, text in _SUGGESTIONS.items()
-    ]
+    lines: list[Parts] = [[("The kiosks are folders on this machine, so try anything.", "")]]
     slow = Answer(
         "s",
-        f"Start a slow task; then {key_name('run.cancel', keys)} cancels it",
+        f"Start a slow task; then {key_name('run.cancel', home.app.key_overrides)} cancels it",
         lambda: home.app.start_run(["apply", fleet.SLOW_PLAYBOOK]),
     )
-    return ChoiceDialog("The demo museum", lines, slow, decline="Look around")
+    tabs = (Answer(key, text, partial(home.go, tab)) for key, tab, text in _SUGGESTIONS)
+    return ChoiceDialog("The demo museum", lines, slow, *tabs, decline="Look around")

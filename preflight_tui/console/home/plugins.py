@@ -123,10 +123,10 @@ class ProjectPluginsScreen(HomeScreen):
                 lines.append(label("fix", [(HINTS[known.reason], "")]))
         pinned = ("  pinned" if plugin.pin else "", "muted")
         lines.append(label("path", [(plain(display_path(plugin.path)), ""), pinned]))
-        if known and known.ready_at:
-            lines += self._handshake_lines(plugin, known)
         if known and known.stderr_tail:
             lines += _section("stderr", [[(plain_output(line), "")] for line in known.stderr_tail])
+        if known and known.ready_at:
+            lines += self._handshake_lines(plugin, known)
         if state == "discovered":
             hint = f"Press {self.key('plugin.inspect')} to start it and read its handshake."
             lines += [[], [(hint, "muted")]]

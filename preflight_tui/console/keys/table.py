@@ -157,7 +157,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.playbooks", "2", "go('playbooks')", "playbooks", "home"),
     Key("home.plugins", "3", "go('plugins')", "plugins", "home"),
     Key("home.runs", "4,0", "go('runs')", "runs, live ones first", "home"),
-    Key("home.actions", "5", "go('actions')", "actions that playbooks can use", "home"),
+    Key("home.action_list", "5", "go('actions')", "actions that playbooks can use", "home"),
     Key("home.last_run", "L", "last_run", "open the newest run", "home"),
     Key("home.reload", "ctrl+r", "reload", "read the project's files again", "home"),
     Key("home.refresh", "r", "contact", "refresh reachability and facts", "targets"),

@@ -40,9 +40,9 @@ class Form(Dialog["dict[str, str]"]):
         border: heavy $accent; background: $panel; border-title-color: $accent;
         border-title-style: bold; border-subtitle-color: $text-muted; }
     Form Horizontal { height: 1; }
-    Form Horizontal Label { width: 12; color: $text-muted; }
-    Form Horizontal:focus-within Label { color: $text-accent; text-style: bold; }
+    Form Horizontal Label { width: 12; text-style: bold; }
     Form Input { width: 1fr; }
+    Form Input:focus { background: $primary 25%; }
     Form #problem { width: 1fr; color: $text-error; margin-top: 1; }
     Form Button { margin: 1 0 0 12; }
     """
