@@ -58,12 +58,15 @@ async def test_account_without_a_profile_has_nothing_to_remove(bench, path):
     assert await run_for_kiosk(bench, path) is False
 
 
-async def test_refused_rename_fails(bench):
-    # The cmdlet reports a refusal as a non-terminating error.
-    text = "function Rename-Computer { Write-Error refused }\n$args = @('change')\n"
+@pytest.mark.parametrize(
+    ("file", "cmdlet"), [("name.ps1", "Rename-Computer"), ("timezone.ps1", "Set-TimeZone")]
+)
+async def test_refused_machine_setting_fails(bench, file, cmdlet):
+    # Both cmdlets report a refusal as a non-terminating error.
+    text = f"function {cmdlet} {{ Write-Error refused }}\n$args = @('change')\n"
     with pytest.raises(ModuleError, match="refused"):
         await bench.apply(
-            "powershell", script=text + (ACTIONS / "windows-machine" / "name.ps1").read_text()
+            "powershell", script=text + (ACTIONS / "windows-machine" / file).read_text()
         )
 
 

@@ -9,7 +9,6 @@ inputs:
   disable_new_network_prompt: {type: bool, default: true, description: "suppress the network location prompt"}
 
 tasks:
-  # The hostname module refuses the names of more than 15 characters that this accepts.
   - name: Name the machine
     when: "{{ computer_name != '' }}"
     powershell:
@@ -20,7 +19,11 @@ tasks:
 
   - name: Set the time zone
     when: "{{ timezone != '' }}"
-    timezone: {name: "{{ timezone }}"}
+    powershell:
+      env: {ZONE: "{{ timezone }}"}
+      args: [change]
+      file: timezone.ps1
+      check_file: timezone.ps1
 
   - name: Allow long paths
     registry:
