@@ -138,7 +138,7 @@ class ConsoleApp(RunConsole):
             review=review,
             target=target,
         )
-        self.replace_run(open_folder(folder), options)
+        self.replace_run(open_folder(folder, preload=True), options)
         self._enter_run("run")
         self.follow_run()
 

@@ -90,7 +90,7 @@ def _open_runs(folder: Path) -> list[float]:
     times: list[float] = []
     with _home(folder) as terminal:
         _time_until(terminal, "", "would change")
-        _time_until(terminal, "4", "Runs (")
+        _time_until(terminal, "4j", "Runs (")  # the newest run has only one target
         for _ in range(_STARTS):
             _drain(terminal, 2)
             times.append(_time_until(terminal, "\r", "FINISHED"))

@@ -128,3 +128,11 @@ def test_a_record_cut_at_any_byte_opens(cuts: list[int]) -> None:
         store = Store(EngineClock())
         store.feed_all(whole[: len(whole) * cut // 400].split(b"\n"))
         assert store.unknown <= 2
+
+
+async def test_a_file_feed_continues_after_the_lines_that_were_taken(tmp_path: Path) -> None:
+    path = tmp_path / "events.ndjson"
+    path.write_bytes(b"one\ntwo\nthree\n")
+    feed = FileFeed(path)
+    assert feed.take_start(6) == [b"one"]
+    assert [line async for batch in feed.batches() for line in batch] == [b"two", b"three"]

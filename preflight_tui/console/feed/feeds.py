@@ -6,6 +6,7 @@ import asyncio
 import time
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator
+from contextlib import closing
 from io import FileIO
 from pathlib import Path
 
@@ -80,9 +81,18 @@ class FileFeed(Feed):
 
     def __init__(self, path: Path) -> None:
         self._path = path
+        self._taken_bytes = 0
+
+    def take_start(self, max_bytes: int) -> list[bytes]:
+        """Return the first complete lines at once. :meth:`batches` then yields the others."""
+        with closing(FileRecord(self._path)) as record:
+            lines = record.read(0, max_bytes).split(b"\n")[:-1]
+        self._taken_bytes = sum(map(len, lines)) + len(lines)
+        return lines
 
     async def batches(self, offset: int = 0) -> AsyncIterator[list[bytes]]:
         """Yield the file's current lines, starting at ``offset``."""
+        offset += self._taken_bytes
         record = FileRecord(self._path)
         rest = b""
         try:

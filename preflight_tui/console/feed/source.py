@@ -20,6 +20,8 @@ from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
 
+_PRELOAD_BYTES = 2 * 1024 * 1024
+
 
 class RunSource(NamedTuple):
     """A run's events, and the questions that only its folder can answer."""
@@ -30,13 +32,18 @@ class RunSource(NamedTuple):
     partly_retried_run: Callable[[], str] = lambda: ""
 
 
-def open_folder(folder: Path, speed: float = 0.0) -> RunSource:
-    """Open a live run, or a past one, which a ``speed`` replays at that multiple of its pace."""
+def open_folder(folder: Path, speed: float = 0.0, *, preload: bool = False) -> RunSource:
+    """Open a live run, or a past one, which a ``speed`` replays at that multiple of its pace.
+
+    ``preload`` reads the start of a past run at once, so that a small one is painted only once.
+    """
     path = folder / RECORD_NAME
     link = LinkFeed(folder)
     past = PacedFeed(path, speed) if speed else FileFeed(path)
     clock = EngineClock(monotonic_s, time.time()) if link.live else EngineClock()
     store = Store(clock, builtins=frozenset(BUILTINS))
+    if preload and not link.live:
+        store.feed_all(past.take_start(_PRELOAD_BYTES))
     return RunSource(
         Bridge(store, link if link.live else past, FileRecord(path)),
         lambda: retry_error(folder),
