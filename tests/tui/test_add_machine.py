@@ -74,6 +74,8 @@ async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts)
     async with submitted(servers.get()) as ui:
         await ui.sees("New host key")
         await ui.press("escape")
+        await ui.sees("Add machine", "lobby")
+        await ui.press("escape")
         await ui.until(lambda: not ui.app.jobs.activities)
     assert not known_hosts.exists()
     assert Path("preflight.yml").read_text() == CONFIG
@@ -86,7 +88,7 @@ async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_
     known_hosts.write_text(f"[127.0.0.1]:{server.port} {other}")
     async with submitted(server) as ui:
         await ui.sees("lobby failed the test", "has changed")
-        await ui.press("y")
+        await ui.press("enter")
         await ui.sees("Add machine", f"127.0.0.1:{server.port}")
     assert known_hosts.read_text() == f"[127.0.0.1]:{server.port} {other}"
 

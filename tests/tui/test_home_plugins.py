@@ -6,10 +6,16 @@ from pathlib import Path
 import pytest
 
 from preflight.engine.queries import read_action
+from preflight.events.masking import MASK
+from preflight.plugins.last_known import last_known
 from preflight.project.actions import builtin_actions
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.demo.playbook import plugin_folder
 from preflight_tui.views.action_text import snippet
+from preflight_tui.views.clock import EngineClock
+from preflight_tui.views.parts import text_of
+from preflight_tui.views.plugin_text import plugin_line
+from preflight_tui.views.store import Store
 from tests.support.command import preflight
 from tests.tui.harness import open_app
 
@@ -43,6 +49,23 @@ async def test_the_last_start_of_a_plugin_is_remembered_with_its_age(tmp_path):
         await ui.press("i")
         await ui.sees("✗ failed", "error      exited", "agreed     batch")
         assert ui.text.index("before responding") < ui.text.index(plugin.name)
+
+
+def test_a_failure_in_a_run_is_shown_before_the_path_and_remembered_without_secrets(
+    tmp_path, monkeypatch
+):
+    plugin = tmp_path / "plugins/preflight-plugin-lamp"
+    plugin.parent.mkdir()
+    plugin.write_text("#!/bin/sh\necho refused hunter2-token >&2\nexit 3\n")
+    plugin.chmod(0o755)
+    Path("site.yml").write_text("tasks: [{name: On, module: lamp, params: {key: '{{ key }}'}}]")
+    argv = "check", "site.yml", "--secret-var", "key=hunter2-token", "--output", "json"
+    store = Store(EngineClock())
+    store.feed_all(preflight(tmp_path, *argv).out.encode().splitlines())
+    assert "failed: exited" in text_of(plugin_line(store.plugins, "lamp"))
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "home/.cache"))
+    assert last_known(plugin).stderr_tail == [f"refused {MASK}"]
+    assert "hunter2" not in last_known(plugin).error
 
 
 async def test_a_task_is_copied_as_action_info_prints_it(tmp_path):

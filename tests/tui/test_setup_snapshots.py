@@ -12,12 +12,14 @@ from preflight_tui.console.screens.dialogs import Answer
 from screenshots.draw import Shot, capture, create_app
 from tests.tui.test_snapshots import pytestmark as pytestmark
 
+BACK = "Back to the details"
+
 
 def host_key(_home):
     fingerprint = "SHA256:uNiVztksCsDhcc0u9e8BujQXVUpKZIDTMczCvj3tD2s"
     file = PurePosixPath("/home/kim/.ssh/known_hosts")
     lines = host_key_lines("192.0.2.43:22", "ssh-ed25519", fingerprint, file)
-    return WideChoiceDialog("New host key", lines, Answer("y", "Trust this key"), decline="Cancel")
+    return WideChoiceDialog("New host key", lines, Answer("y", "Trust this key"), decline=BACK)
 
 
 def diagnosis(_home):
@@ -25,9 +27,9 @@ def diagnosis(_home):
     for step in ("settings", "name", "port", "host key"):
         report.add(step, "ok")
     report.add("login", "failed", "192.0.2.43:22 refused the login of admin")
-    answers = Answer("e", "Change the details"), Answer("a", "Add it anyway")
+    answer = Answer("a", "Add it anyway")
     lines = report_lines(report.results)
-    return WideChoiceDialog("shop-03 failed the test", lines, *answers, decline="Cancel")
+    return WideChoiceDialog("shop-03 failed the test", lines, answer, decline=BACK)
 
 
 @pytest.mark.parametrize("dialog", [host_key, diagnosis, suggestions])

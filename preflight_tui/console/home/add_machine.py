@@ -33,8 +33,7 @@ _FIELDS = (
     Field("groups", "Groups", "none; or names, separated by commas"),
 )
 _NEW_IDENTITY = "~/.config/preflight/key.txt"
-_EDIT = Answer("e", "Change the details")
-_CANCEL = "Cancel"
+_BACK = "Back to the details"
 
 
 class WideChoiceDialog(ChoiceDialog):
@@ -46,11 +45,8 @@ class WideChoiceDialog(ChoiceDialog):
     """
 
 
-class _Interrupted(Exception):  # not an error
-    """The operator returned to the form, or with ``for_good`` gave up."""
-
-    def __init__(self, *, for_good: bool) -> None:
-        self.for_good = for_good
+class _DeclinedError(Exception):
+    """The operator returned to the form."""
 
 
 def add_machine(home: Session) -> None:
@@ -73,14 +69,12 @@ class _Dialogs:
             machine = NewMachine(**values)
             try:
                 return await self._test_and_add(machine)
-            except _Interrupted as exc:
-                if exc.for_good:
-                    return
+            except _DeclinedError:
+                continue
             except (PreflightError, OSError) as exc:
                 lines: list[Parts] = [[(one_line(str(exc)), "error")]]
-                dialog = WideChoiceDialog("Not added", lines, _EDIT, decline=_CANCEL)
-                if await self._app.push_screen_wait(dialog) != _EDIT:
-                    return
+                dialog = WideChoiceDialog("Not added", lines, decline=_BACK)
+                await self._app.push_screen_wait(dialog)
 
     def _problem_of(self, values: dict[str, str]) -> str:
         try:
@@ -90,10 +84,10 @@ class _Dialogs:
         return ""
 
     async def _choose(self, title: str, lines: list[Parts], *answers: Answer) -> Answer:
-        dialog = WideChoiceDialog(title, lines, *answers, decline=_CANCEL)
+        dialog = WideChoiceDialog(title, lines, *answers, decline=_BACK)
         answer = await self._app.push_screen_wait(dialog)
-        if answer == _EDIT or answer not in answers:
-            raise _Interrupted(for_good=answer != _EDIT)
+        if answer not in answers:
+            raise _DeclinedError
         return answer
 
     def _ask(self, question: str) -> str:
@@ -102,7 +96,7 @@ class _Dialogs:
         answer = prompt.result()
         self._home.jobs.answers.pop(question, None)  # it may be mistyped, and asked for again
         if answer is None:
-            raise _Interrupted(for_good=False)
+            raise _DeclinedError
         return answer
 
     async def _test_and_add(self, machine: NewMachine) -> None:
@@ -132,7 +126,7 @@ class _Dialogs:
                 return True
             server, file = str(offered.endpoint), offered.endpoint.known_hosts.path
             lines = host_key_lines(server, algorithm, fingerprint, file)
-            await self._choose("New host key", lines, Answer("y", "Trust this key"), _EDIT)
+            await self._choose("New host key", lines, Answer("y", "Trust this key"))
             offered.trust()
 
     async def _diagnose(self, report: Report) -> None:
@@ -143,15 +137,22 @@ class _Dialogs:
             lambda: [*report_lines(report.results), [("◔ running doctor…", "checking")]],
             decline="Stop",
         )
-        report.on_result = lambda _result: dialog.show(None)
+
+        def show(_result: StepResult) -> None:
+            dialog.show(None)
+
+        def stop(_answer: Answer | None) -> None:
+            diagnosis.cancel()
+
+        report.on_result = show
         diagnosis = asyncio.create_task(diagnose(report))
         try:
-            await self._app.push_screen(dialog, lambda _answer: diagnosis.cancel())
+            await self._app.push_screen(dialog, stop)
             await asyncio.wait([diagnosis])
         finally:
             diagnosis.cancel()
         if diagnosis.cancelled():
-            raise _Interrupted(for_good=False)
+            raise _DeclinedError
         while dialog in self._app.screen_stack:  # the help may be open above it
             await self._app.pop_screen()
         diagnosis.result()
@@ -160,7 +161,7 @@ class _Dialogs:
         home, name = self._home, plain(host.name)
         project, lines = home.overview.project, report_lines(report.results)
         add = Answer("a", f"Add {name} to {CONFIG_NAME}" if report.passed else "Add it anyway")
-        answers = [add, _EDIT] if report.passed else [_EDIT, add]
+        answers = [add]
         needs_key = machine.has_plain_password and not new_machine.can_encrypt(project)
         if machine.has_plain_password:
             answers.append(Answer("w", "Add it without the password"))

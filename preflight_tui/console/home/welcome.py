@@ -67,6 +67,7 @@ class WelcomeScreen(HomeScreen):
                 return
             await home.reload()
             key = self.key("home.playbooks")
-            home.app.notify(f"Project created. Press {key} to try its playbook.")
+            add = f"{self.key('home.add')} to add a machine"
+            home.app.notify(f"Project created. Press {key} to try its playbook, or {add}.")
 
         home.jobs.start("init", "creating the project", create)
