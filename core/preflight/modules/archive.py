@@ -173,7 +173,6 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
     """Compares the folder with the archive's index. The state is ``None`` if ``creates`` exists."""
 
     def bind(self, args: Args) -> ArchiveParams:
-        """Validate the params for a POSIX target."""
         params = bind(args, ArchiveParams)
         refuse_windows_path("dest", params.dest)
         refuse_windows_path("remote_src", params.remote_src or "")
@@ -188,7 +187,6 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         return [path_resource(path, windows=is_windows_path(path)) for path in paths]
 
     async def inspect(self, params: ArchiveParams, ctx: TaskContext) -> ArchiveState | None:
-        """Index the archive, list the folder, and compare them."""
         if await _is_created(params, ctx):
             return None
         archive = await _locate(params, ctx)

@@ -177,7 +177,6 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         return state.resources
 
     async def inspect(self, params: DownloadParams, ctx: TaskContext) -> PathState:
-        """Inspect the file."""
         guard = params.permissions.guard_script(ctx)
         return await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard)
 

@@ -116,7 +116,6 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         return msgspec.convert(fields(result.text), HostNames)
 
     def diff(self, params: HostnameParams, names: HostNames) -> Diff:
-        """Compare the kernel's name and both files with the requested name."""
         changes = changed("host name", names.running, params.name)
         changes += changed("/etc/hostname", names.saved or None, params.name)
         if line := _new_hosts_line(params.name, names):

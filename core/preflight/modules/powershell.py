@@ -170,7 +170,6 @@ class PowershellModule(CommandModule):
         return ApplyResult(message=message)
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
-        """Run the task's ``script`` or ``file``."""
         script = params.script or await source_text("file", params.file or "", ctx)
         if params.stop_on_error:
             script = _with_stop_on_error(script)

@@ -122,7 +122,6 @@ class RebootParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     @property
     def timeout_s(self) -> float:
-        """The timeout in seconds."""
         return parse_duration(self.timeout) if isinstance(self.timeout, str) else self.timeout
 
 

@@ -112,7 +112,6 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     """Compares by content, stages all new files, and only then changes the folder."""
 
     def bind(self, args: Args) -> SyncParams:
-        """Validate the params for a POSIX target."""
         params = bind_sync(args)
         refuse_windows_path("dest", params.dest)
         refuse_windows_path("remote_src", params.remote_src or "")
@@ -127,7 +126,6 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         return [path_resource(path, windows=state.dest.naming == "windows") for path in paths]
 
     async def inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
-        """List both folders and compare them."""
         excludes = Excludes(params.exclude)
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:

@@ -172,7 +172,6 @@ async def _run_probe(script: str, params: WaitParams, ctx: TaskContext) -> bool:
 
 
 def describe_condition(params: WaitParams) -> str:
-    """Return the condition as a clause for messages."""
     text = as_text(params.target)
     if params.condition == "port_open":
         return f"port {text} is open"

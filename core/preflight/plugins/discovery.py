@@ -72,7 +72,6 @@ class Discovery(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def names(self) -> frozenset[str]:
-        """The names of all plugins."""
         return frozenset(plugin.name for plugin in self.plugins)
 
     def get(self, name: str) -> DiscoveredPlugin | None:

@@ -75,7 +75,6 @@ class LastKnownRecorder:
         self._failures: dict[str, tuple[str, str, list[str]]] = {}
 
     def __call__(self, event: Event) -> None:
-        """Record an event."""
         match event:
             case PluginSpawned():
                 self._paths[event.plugin] = Path(event.path)

@@ -339,7 +339,6 @@ class ChunkedTransfers:
         return msgspec.json.encode({"data": data, "size": size, "eof": eof})
 
     def discard(self) -> None:
-        """Discard any unfinished transfers."""
         self._discard_upload()
         self._discard_download()
 

@@ -203,7 +203,6 @@ class _Document:
 
 
 def _is_null(node: yaml.Node) -> bool:
-    """Return whether a node is null."""
     return isinstance(node, yaml.ScalarNode) and node.tag == "tag:yaml.org,2002:null"
 
 

@@ -72,7 +72,6 @@ def normalize_age(data: bytes) -> bytes:
 
 
 def secret_error(message: str) -> PreflightError:
-    """Return an error with the reason ``secret_error``."""
     return PreflightError(Reason.SECRET_ERROR, message)
 
 
@@ -106,7 +105,6 @@ def _decrypt_identity(data: bytes, name: str, ask: Ask) -> bytes:
 
 
 def public_keys(keys: Sequence[Key], text: str) -> list[str]:
-    """Return the public key of each private key."""
     if "-----BEGIN" not in text:
         return [str(key.to_public()) for key in keys if isinstance(key, pyrage.x25519.Identity)]
     # Deferred: asyncssh takes most of a second to import.

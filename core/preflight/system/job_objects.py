@@ -75,7 +75,6 @@ class Job:
             _kernel.CloseHandle(handle)
 
     def kill(self) -> None:
-        """Kill every process in the job."""
         _kernel.TerminateJobObject(self._job, 1)
 
     def members(self) -> list[int]:

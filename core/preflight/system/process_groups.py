@@ -151,7 +151,6 @@ else:
         def watch_exit(
             self, loop: asyncio.AbstractEventLoop, callback: Callable[[], object]
         ) -> Callable[[], None]:
-            """Call ``callback`` when the leader exits. Return a function that stops watching."""
             if (pidfd := _open_pidfd(self.pid)) < 0:
                 return super().watch_exit(loop, callback)
 

@@ -182,13 +182,11 @@ def add_writer(loop: asyncio.AbstractEventLoop, fd: int, callback: Callable[[], 
 
 
 def remove_reader(loop: asyncio.AbstractEventLoop, fd: int) -> None:
-    """Stop watching the pipe for readability."""
     if fd in _pumps:
         _pumps[fd].unwatch()
 
 
 def remove_writer(loop: asyncio.AbstractEventLoop, fd: int) -> None:
-    """Stop watching the pipe for writability."""
     remove_reader(loop, fd)
 
 

@@ -169,7 +169,6 @@ class PosixModule(StateModule[P, S]):
         """Parse the result of :meth:`inspect_script`; raise if the script failed."""
 
     async def inspect(self, params: P, ctx: TaskContext, /) -> S:
-        """Run the inspection script."""
         return self.parse(params, await ctx.exec(self.inspect_script(params, ctx), short=True))
 
     async def run_change(

@@ -58,11 +58,9 @@ class Digest:
         self._hash = hashlib.sha256()
 
     def write(self, data: bytes) -> None:
-        """Add ``data`` to the hash."""
         self._hash.update(data)
 
     def hex(self) -> str:
-        """Return the digest in hexadecimal."""
         return self._hash.hexdigest()
 
 

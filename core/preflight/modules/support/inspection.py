@@ -183,7 +183,6 @@ def path_script(
 
 
 def parse_path(path: str, result: ExecResult) -> PathState:
-    """Parse the result of :func:`path_script`."""
     if result.exit_code == GUARDED:
         raise ModuleError(f"{path} {PROTECTED}", obstacle=path)
     if result.exit_code == NO_NAME:

@@ -30,7 +30,6 @@ def note_own_edit(file: PathState, content: bytes, ctx: TaskContext) -> None:
 
 
 def changed_lines(old: bytes, new: bytes) -> tuple[Counter[bytes], Counter[bytes]]:
-    """Return the removed and the added lines."""
     before, after = Counter(old.splitlines()), Counter(new.splitlines())
     return before - after, after - before
 

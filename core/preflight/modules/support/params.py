@@ -93,7 +93,6 @@ async def source_text(param: str, name: str, ctx: TaskContext) -> str:
 
 
 def invalid(message: str) -> ModuleError:
-    """Return an ``INVALID_PARAMS`` error."""
     return ModuleError(message, Reason.INVALID_PARAMS)
 
 

@@ -15,7 +15,6 @@ class WindowsArchive(ArchiveModule):
     """Unpacks into a folder, whose new files inherit its permissions."""
 
     def bind(self, args: Args) -> ArchiveParams:
-        """Validate the params for a Windows target."""
         params = bind(args, ArchiveParams)
         reject_permissions(params)
         return params

@@ -28,7 +28,6 @@ class WindowsFile(FileModule):
         return file
 
     async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
-        """Inspect the file."""
         return await inspect_file(
             file.path,
             file.content.sha256 if file.content else "",

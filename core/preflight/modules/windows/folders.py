@@ -41,7 +41,6 @@ class WindowsFolders:
         self._ctx = ctx
 
     async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
-        """List a folder."""
         globs = excludes.portable() if excludes else []
         query = {
             "path": path,
@@ -77,7 +76,6 @@ class WindowsFolders:
         return {name for name in names if existing[name] in private}
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:
-        """Hash files."""
         digests: list[str] = []
         for batch in batches(names):
             query = {"root": root, "names": batch, "flush": flush}
@@ -91,7 +89,6 @@ class WindowsFolders:
         return await self.scan(path)
 
     async def discard(self, staging: str, names: Sequence[str]) -> None:
-        """Remove staged files."""
         await self._run(staging, [("remove", name, "") for name in sorted(names, reverse=True)])
 
     async def copy(self, staging: str, parts: Sequence[Part]) -> None:
@@ -111,7 +108,6 @@ class WindowsFolders:
         )
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:
-        """Replace ``path`` with a staged file."""
         del mode  # Windows has none
         (root, name), folder = ntpath.split(path), ntpath.basename(staging)
         await self._run(root, [("move", name, f"{folder}/{part.name}"), ("remove", folder, "")])

@@ -15,7 +15,6 @@ class WindowsPowershell(PowershellModule):
     """Runs a user's script in a new PowerShell process."""
 
     async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
-        """Return whether ``path`` exists. A relative path is resolved against ``folder``."""
         return await path_exists(path, folder, ctx)
 
     async def expect_shell(self, params: PowershellParams, ctx: TaskContext) -> None:

@@ -15,7 +15,6 @@ class WindowsShell(ShellModule):
     """Runs a program with Windows argument quoting."""
 
     async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
-        """Return whether ``path`` exists. A relative path is resolved against ``folder``."""
         return await path_exists(path, folder, ctx)
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:

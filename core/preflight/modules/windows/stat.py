@@ -10,5 +10,4 @@ from preflight.modules.windows.support.scripted import run_check
 
 
 async def inspect(params: StatParams, ctx: TaskContext) -> PathInfo:
-    """Read the state of the path."""
     return await run_check("stat", msgspec.structs.asdict(params), PathInfo, ctx)

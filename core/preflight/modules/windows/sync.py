@@ -12,7 +12,6 @@ class WindowsSync(SyncModule):
     """Syncs a folder, whose new files inherit its permissions."""
 
     def bind(self, args: Args) -> SyncParams:
-        """Validate the params for a Windows target."""
         params = bind_sync(args)
         reject_permissions(params)
         if params.delete and not is_windows_path(params.dest):

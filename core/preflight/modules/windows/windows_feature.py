@@ -67,7 +67,6 @@ class WindowsFeatureModule(ScriptedModule[WindowsFeatureParams, FeatureState]):
     async def change(
         self, params: WindowsFeatureParams, state: FeatureState, diff: Diff, ctx: TaskContext
     ) -> Applied[FeatureState]:
-        """Enable or disable the feature."""
         try:
             return await super().change(params, state, diff, ctx)
         except TargetError as exc:

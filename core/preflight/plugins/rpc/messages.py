@@ -193,7 +193,6 @@ def encode_result(id: Id, result: bytes) -> bytes:
 
 
 def encode_error(id: Id | None, code: int, message: str) -> bytes:
-    """Encode an error response."""
     error = msgspec.json.encode({"code": code, "message": message})
     return b'{"jsonrpc":"2.0","id":%b,"error":%b}' % (_encode_id(id), error)
 

@@ -174,12 +174,10 @@ class Conversation:
         self._initialized = False
 
     def send_raw(self, data: bytes) -> None:
-        """Write raw bytes."""
         self.log.add(">", data)
         self.driver.write(data)
 
     def send(self, frame: Mapping[str, object]) -> None:
-        """Write one frame."""
         self.send_raw(encode_frame(frame))
 
     def expect(self, id: object, method: str) -> None:
@@ -392,5 +390,4 @@ def is_op(frame: Frame) -> bool:
 
 
 def is_response(frame: Frame, id: object, *, any_id: bool = False) -> bool:
-    """Return whether the frame is a response to ``id``."""
     return "method" not in frame and "id" in frame and (any_id or id_key(frame["id"]) == id_key(id))

@@ -65,7 +65,6 @@ class Driver:
 
     @property
     def stderr(self) -> str:
-        """The tail of the plugin's stderr."""
         return self._tail.decode("utf-8", "replace").strip()
 
     def write(self, data: bytes) -> None:

@@ -212,7 +212,6 @@ class Kit:
             self.args_are_generated = self.args is not None
 
     def offers(self, capability: str) -> bool:
-        """Return whether the plugin lists the capability."""
         return capability in as_list(self.handshake.get("capabilities"))
 
     def state(self) -> dict[str, bytes] | None:

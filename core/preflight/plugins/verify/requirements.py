@@ -56,7 +56,6 @@ class Requirement(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def group(self) -> str:
-        """The group's name."""
         return GROUPS[self.id.split("-")[1]]
 
     @property

@@ -175,7 +175,6 @@ def write_variables(upload: Upload, mode: int | None, temporary: str) -> dict[st
 
 
 def read_variables(path: str, limit_bytes: int | None, inline_bytes: int = 0) -> dict[str, str]:
-    """Return the variables of :data:`READ`."""
     limit = "" if limit_bytes is None else str(limit_bytes)
     return {"P": path, "L": limit, "I": str(inline_bytes or "")}
 

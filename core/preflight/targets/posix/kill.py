@@ -402,7 +402,6 @@ class KillResult(msgspec.Struct, frozen=True):
 
     @classmethod
     def parse(cls, fields: Sequence[str]) -> KillResult:
-        """Parse the report of a kill script."""
         how, *pids = fields or ["none"]
         return cls(how, [int(pid) for pid in pids if pid.isdigit()])
 

@@ -67,7 +67,6 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
 
 
 def wrong_password(user: str) -> TargetError:
-    """Return the error for a password that sudo rejected."""
     message = (
         f"sudo rejected become.password for running as {user}: use the login account's "
         f"password, or that of {user} if sudoers sets targetpw"
@@ -76,7 +75,6 @@ def wrong_password(user: str) -> TargetError:
 
 
 def sudo_missing(user: str) -> TargetError:
-    """Return the error for a target without sudo."""
     return TargetError(f"sudo not found: install it to become {user}", Reason.SUDO_MISSING)
 
 

@@ -30,7 +30,6 @@ class MarkerParser:
         self._pending = b""
 
     def feed(self, chunk: bytes) -> None:
-        """Parse the next chunk."""
         data = self._pending + chunk if self._pending else chunk
         self._pending = b""
         while data:
@@ -162,7 +161,6 @@ class WorkShell:
             self._operation.err.feed(data)
 
     def on_exit(self) -> None:
-        """Record that the shell has exited."""
         self.usable, self._exited = False, True
         if self._operation is not None:
             self._operation.abandon()

@@ -164,7 +164,6 @@ class ConnectionPool:
         return bytes(output)
 
     async def close(self) -> None:
-        """Close all connections."""
         async with self._lock:
             await self._close_all()
 

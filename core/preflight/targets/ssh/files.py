@@ -137,7 +137,6 @@ class Files:
             await self._run(Command(COMMIT_FOLDER, env), path)
 
     def close(self) -> None:
-        """Close the SFTP channel."""
         self._sftp.close()
 
     async def _temporary_name(self) -> str:

@@ -322,7 +322,6 @@ class Client(asyncssh.SSHClient):
                 )
 
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
-        """Store the new connection."""
         self._connection = conn
 
     def connection_lost(self, exc: Exception | None) -> None:

@@ -117,7 +117,6 @@ class PosixSession:
         await wait_at_most(_QUIT_S, *filter(None, closed))
 
     async def facts(self) -> dict[str, object]:
-        """Gather the facts."""
         return parse_facts(self.info, (await self.exec(FACTS)).text)
 
     async def exec(

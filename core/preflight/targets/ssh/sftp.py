@@ -94,7 +94,6 @@ class Sftp:
                         await asyncio.to_thread(download.write, await pending.popleft())
 
     def close(self) -> None:
-        """Close the SFTP channel."""
         if self._client is not None:
             self._client.exit()
             self._client = None

@@ -23,7 +23,6 @@ class WindowsSession(WindowsTarget):
         super().__init__("", open_link)
 
     async def close(self) -> None:
-        """Stop the agents."""
         await self.__aexit__(None, None, None)
 
 

@@ -115,7 +115,6 @@ class ProcessLink(asyncio.SubprocessProtocol):
         await self._closed.wait()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Keep the transport."""
         self._transport = cast("asyncio.SubprocessTransport", transport)
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
@@ -123,11 +122,9 @@ class ProcessLink(asyncio.SubprocessProtocol):
         (self._listener.on_out if fd == 1 else self._listener.on_err)(data)
 
     def pause_writing(self) -> None:
-        """Make writers wait."""
         self._writable.clear()
 
     def resume_writing(self) -> None:
-        """Let writers continue."""
         self._writable.set()
 
     def process_exited(self) -> None:

@@ -165,7 +165,6 @@ class WindowsTarget:
         limit_bytes: int | None = None,
         become: Become | None = None,
     ) -> bytes:
-        """Read a file."""
         return await self._with_session(
             become, lambda session: get(session, path, into=into, limit_bytes=limit_bytes)
         )

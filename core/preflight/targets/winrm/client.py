@@ -75,7 +75,6 @@ class Client:
         return self._protocol.send_message(message)
 
     def close(self) -> None:
-        """Close the connection."""
         self._protocol.transport.close_session()
 
 

@@ -78,7 +78,6 @@ def load_index(sha256: str) -> Index:
 
 
 def save_index(sha256: str, index: Index) -> None:
-    """Remember the index of the archive with this digest."""
     records = {
         name: (msgspec.json.encode(member).decode(), member.sha256)
         for name, member in index.items()

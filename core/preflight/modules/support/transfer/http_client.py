@@ -80,7 +80,6 @@ class _Handler(urllib.request.AbstractHTTPHandler):
 
 
 async def send_from_controller(request: Request) -> Response:
-    """Send one request from this process."""
     try:
         return await run_abandonable(partial(_send, request))
     except _ERRORS as exc:

@@ -135,8 +135,6 @@ class PosixFolders:
         self._ctx = ctx
 
     async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
-        """List a folder."""
-
         async def run(tests: str) -> Tree:
             script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
             return self._parse(await self._run(script, f"cannot list {path}"))
@@ -158,7 +156,6 @@ class PosixFolders:
         return {name for name in names if dest.nearest(name) in closed}
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:
-        """Hash files."""
         script = f"enter {quote(root)}{_DIGESTS}"
         if flush:  # for many files, flushing the whole file system is faster
             script += f"flush {quote_path(names[0]) if len(names) == 1 else '-f .'} || flush || :"
@@ -177,7 +174,6 @@ class PosixFolders:
         return self._parse(await self._run(script, f"cannot write to {posixpath.dirname(path)}"))
 
     async def discard(self, staging: str, names: Sequence[str]) -> None:
-        """Remove staged files."""
         # An interrupted unpacker may have left read-only folders.
         remove = """rm -rf "$@" 2>/dev/null || {
           for name; do [ -L "$name" ] || chmod -R u+rwX "$name" 2>/dev/null; done; rm -rf "$@"; }"""

@@ -35,7 +35,6 @@ class InstallerModule(StateModule[list[P], S]):
         """Install or remove one package, and return whether that needs a restart."""
 
     def title(self, _packages: list[P]) -> str:
-        """Return the name of the list for messages."""
         return "the package list"
 
     def resources(self, _packages: list[P], _state: S) -> Sequence[Resource]:
@@ -43,7 +42,6 @@ class InstallerModule(StateModule[list[P], S]):
         return [("packages",)]
 
     def diff(self, packages: list[P], state: S) -> Diff:
-        """Compare each package."""
         changes = [change for package in packages for change in self.compare(package, state)]
         message = f"{len(changes)} of {len(packages)} packages would be changed"
         return Diff(changes=changes, message=message) if changes else Diff()

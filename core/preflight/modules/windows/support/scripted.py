@@ -51,11 +51,9 @@ class ScriptedModule(StateModule[P, S]):
         self._resource = resource
 
     def bind(self, args: Args) -> P:
-        """Validate the params."""
         return self._bind(args)
 
     def title(self, params: P) -> str:
-        """Return the name of the managed object."""
         return self._title(params)
 
     def resources(self, params: P, state: S) -> Sequence[Resource]:
@@ -63,11 +61,9 @@ class ScriptedModule(StateModule[P, S]):
         return [tuple(part.lower() for part in self._resource(params, state))]
 
     async def inspect(self, params: P, ctx: TaskContext) -> S:
-        """Run the check script."""
         return await run_check(self._name, self._query(params), self._state, ctx)
 
     def diff(self, params: P, state: S) -> Diff:
-        """Compare the desired and the actual state."""
         return self._diff(params, state)
 
     async def change(self, params: P, _state: S, diff: Diff, ctx: TaskContext, /) -> Applied[S]:
