@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.interfaces.target import WarningNotice
-from preflight.targets.windows.write_filter import write_filter_warnings
+from preflight.targets.windows.target import write_filter_warnings
 from tests.support.windows.targets import open_target, shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")

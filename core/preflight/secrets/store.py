@@ -10,26 +10,31 @@ import codecs
 import contextlib
 import os
 import re
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Mapping, Sequence
 from pathlib import Path
+from typing import TypeAlias
 
+import pyrage
 from msgspec.structs import replace
 
-from preflight.errors import ConfigError, PreflightError
+from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.project.inventory.loader import find_project
 from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.root import CONFIG_NAME
 from preflight.project.settings import SecretsConfig
 from preflight.secrets.config_editor import set_value
-from preflight.secrets.identities import public_keys
+from preflight.secrets.identities import is_key, public_keys
 from preflight.secrets.prompts import Ask
-from preflight.secrets.recipients import encrypt
 from preflight.secrets.vault import MAX_BYTES, Vault, pop_identity_variable
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import resolve_path
 
 _FOLDER = "secrets"
+
+_Recipient: TypeAlias = (
+    pyrage.x25519.Recipient | pyrage.ssh.Recipient | pyrage.tag.Recipient | pyrage.tagpq.Recipient
+)
 
 
 class SecretStore:
@@ -235,3 +240,30 @@ def replace_file(path: Path, data: bytes, *, mode: int = 0o600) -> None:
     with contextlib.suppress(FileNotFoundError):
         mode = destination.stat().st_mode & 0o777
     atomic_write(path, data, mode=mode, durable=True)
+
+
+def encrypt(data: bytes, recipients: Iterable[str]) -> bytes:
+    """Encrypt for all recipients. Raises :class:`ConfigError` listing the invalid ones."""
+    parsed: list[_Recipient] = []
+    problems: list[Problem] = []
+    for text in recipients:
+        recipient = _parse_recipient(text.strip())
+        if recipient is None:
+            hint = "expected a public key: age1…, ssh-ed25519 … or ssh-rsa …"
+            if is_key(text):  # never quote it, or the following lines of the same key
+                raise ConfigError(f"a recipient is a private key: {hint}")
+            problems.append(Problem(f"invalid recipient {text!r}: {hint}"))
+        else:
+            parsed.append(recipient)
+    if problems:
+        raise ConfigError(problems)
+    return pyrage.encrypt(data, parsed)
+
+
+def _parse_recipient(text: str) -> _Recipient | None:
+    for kind in (pyrage.x25519, pyrage.ssh, pyrage.tag, pyrage.tagpq):
+        try:
+            return kind.Recipient.from_str(text)
+        except pyrage.RecipientError:
+            continue
+    return None

@@ -18,8 +18,10 @@ from preflight.interfaces.target import (
     OnKill,
     OnLine,
     Script,
+    ScriptTarget,
     Sink,
     Source,
+    WarningNotice,
 )
 from preflight.interfaces.transfers import Part
 from preflight.system.cancellation import run_shielded
@@ -30,7 +32,6 @@ from preflight.targets.windows.files import get, put, put_parts
 from preflight.targets.windows.frames import chunks
 from preflight.targets.windows.link import OpenLink
 from preflight.targets.windows.session import CLOSE_S, NotDeliveredError, Session
-from preflight.targets.windows.write_filter import write_filter_warnings
 
 T = TypeVar("T")
 
@@ -215,3 +216,19 @@ class WindowsTarget:
 async def _close_all(sessions: list[Session]) -> None:
     for session in reversed(sessions):  # become sessions are relayed through the first one
         await session.close()
+
+
+async def write_filter_warnings(target: ScriptTarget, name: str) -> list[WarningNotice]:
+    """Return a warning unless the Unified Write Filter is known to be inactive."""
+    try:
+        volumes = (await target.call(scripts.load("write-filter"), {}))["volumes"]
+    except TargetError as exc:
+        message = f"the Unified Write Filter may discard changes on {name} at the next boot"
+        return [WarningNotice(f"{message}; its state cannot be read: {exc.message}")]
+    if not volumes:
+        return []
+    message = (
+        f"the Unified Write Filter will discard changes to {volumes} on {name} at the next boot, "
+        "except in its exclusions: run `uwfmgr filter disable` and restart first"
+    )
+    return [WarningNotice(message)]
