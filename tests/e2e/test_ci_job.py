@@ -133,6 +133,13 @@ def test_replay_writes_junit(preflight):
     assert len([*ET.fromstring(replayed.out).iter("testcase")]) == 2
 
 
+def test_replay_does_not_report_a_job_with_a_similar_number(preflight, tmp_path):
+    (tmp_path / "site.yml").write_text("tasks: []\n")
+    assert preflight("apply", "site.yml", "--run-id", "job-1001").code == 0
+    codes = {name: preflight("replay", name).code for name in ("job-100", "01", "1001", "job")}
+    assert codes == {"job-100": 2, "01": 2, "1001": 0, "job": 0}
+
+
 def test_real_events_match_the_published_schema(preflight):
     assert (ROOT / "docs/events.schema.json").read_bytes() == schema(), (
         "regenerate it with: python -m preflight.events.schema > docs/events.schema.json"

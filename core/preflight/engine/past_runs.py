@@ -7,6 +7,7 @@ state folder records that, so nothing is written to an unrelated folder.
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Callable
 from pathlib import Path
 
@@ -21,6 +22,7 @@ LAST = "last"
 """The alias for the newest run, unless a run has this id."""
 
 _MAX_LISTED = 5  # candidates of an ambiguous name
+_GENERATED_ID = re.compile(r"\d{8}-\d{6}-[0-9a-f]{4}")
 
 
 def state_folder() -> Path:
@@ -69,8 +71,20 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
 
 
 def _partial_matches(name: str, runs: list[PastRun]) -> list[PastRun]:
-    """Return the runs whose ids start or end with ``name``."""
-    return [run for run in runs if run.run_id.startswith(name) or run.run_id.endswith(name)]
+    return [run for run in runs if _abbreviates(name, run.run_id)]
+
+
+def _abbreviates(name: str, run_id: str) -> bool:
+    """Return whether ``name`` is the start or the end of an id.
+
+    A number in an id that the user chose must be whole: job 100 is not short for job 1001.
+    """
+    if _GENERATED_ID.fullmatch(run_id):
+        return run_id.startswith(name) or run_id.endswith(name)
+    cuts = [len(name)] if run_id.startswith(name) else []
+    if run_id.endswith(name):
+        cuts.append(len(run_id) - len(name))
+    return any(not run_id[cut - 1 : cut + 1].isdigit() for cut in cuts)
 
 
 def _newest(runs: list[PastRun], project: Path) -> PastRun | None:
