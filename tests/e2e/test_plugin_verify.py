@@ -40,6 +40,12 @@ def params_of(plugin: str, folder: Path) -> list[str]:
             return ["--local", "--params", json.dumps({"seconds": 0.01})]
 
 
+@pytest.mark.slow
+def test_marker_file_is_fully_tested_with_generated_params(tmp_path: Path) -> None:
+    completed = verify(tmp_path, PLUGINS / "preflight-plugin-marker_file", "--strict")
+    assert completed.returncode == 0, completed.stdout
+
+
 @pytest.mark.parametrize("plugin", ["marker_file", "signage_sync", "slow_probe"])
 def test_example_plugins_pass(plugin: str, tmp_path: Path) -> None:
     arguments = ["--output", "json", *params_of(plugin, tmp_path)]
