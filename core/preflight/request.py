@@ -18,6 +18,7 @@ from preflight.events import decode
 from preflight.events.history import PastRun
 from preflight.plan.completed_tasks import (
     Retry,
+    completed_targets,
     done_tasks,
     intersect_paths,
     planned_tasks,
@@ -34,7 +35,7 @@ _MAX_REVIEW_BYTES = 256 * 1024 * 1024
 REQUEST_NAME = "request.json"
 
 _PROGRESS_EVENT = re.compile(
-    rb'\{"type":"(target_started|task_started|task_finished|item_finished)"'
+    rb'\{"type":"(run_started|target_started|task_started|task_finished|item_finished)"'
 )
 
 
@@ -166,6 +167,7 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
         planned=planned,
         unfinished=unfinished_tasks(events, request.retry),
         statuses=task_statuses(events, request.retry),
+        targets=completed_targets(events, done, request.retry),
     )
     return msgspec.structs.replace(request, run_id="", trace_wire=None, retry=retry)
 

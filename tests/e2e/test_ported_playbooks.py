@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.command import preflight
 from tests.support.site import Site
 
 HEAD = """\
@@ -94,3 +95,34 @@ def test_file_line_warns_if_it_keeps_the_old_text(tmp_path, params, warning, fix
     site.playbook({"file_line": params | fix})
     assert warning not in site.apply()
     assert content not in site.read("conf")
+
+
+def test_misread_names_draw_a_warning(tmp_path):
+    suspect = {
+        "env == 'prod'": "write vars.env",
+        "target.port == 1": "write vars.target",
+        "'lobbby' in target.groups": "no group 'lobbby'; did you mean 'lobby'?",
+        "target.name in ['foyer', 'Foyer']": "no host 'Foyer'; did you mean 'foyer'?",
+    }
+    fine = [
+        "vars.env == 'prod' and env.HOME and env[vars.env]",
+        "'lobby' in target.groups and target.name == 'foyer' and target.name in 'foyers'",
+    ]
+    site = Site(tmp_path)
+    site.write(
+        "preflight.yml",
+        "inventory:\n  vars: {env: prod, target: {port: 1}}\n  groups: {lobby: {}}\n"
+        "  hosts: [{name: foyer, transport: local}]\n",
+    )
+    tasks = "".join(f'- {{{SAY}, when: "{when}"}}\n' for when in (*suspect, *fine))
+    site.write("site.yml", f"tasks:\n{tasks}")
+    output = site.run("validate", "site.yml")
+    assert f"{len(suspect)} warnings" in output
+    for number, expected in enumerate(suspect.values(), 2):
+        (line,) = (line for line in output.splitlines() if f"site.yml:{number}:" in line)
+        assert expected in line
+
+
+def test_empty_assertion_is_called_empty(tmp_path):
+    site_with(tmp_path, ["assert: {that: ''}"])
+    assert "is empty: write an expression" in preflight(tmp_path, "validate", "site.yml").err

@@ -254,3 +254,27 @@ def test_request_file_is_private(project: Path) -> None:
     apply(project, "first")
     path = project / ".preflight" / "runs" / "first" / "request.json"
     assert path.stat().st_mode & 0o777 == 0o600
+
+
+def test_retry_leaves_out_a_new_host_unless_it_is_named(project: Path) -> None:
+    assert apply(project, "first") == 1
+    (project / "preflight.yml").write_text(CONFIG + "    - {name: gamma, transport: local}\n")
+    for run_id in ("second", "third"):
+        done = preflight(project, "retry", "--run-id", run_id)
+        assert "gamma: left out, as not part of run" in done.out + done.err
+        assert {target for target, _, _ in ended(project, run_id)} == {"alpha"}
+    preflight(project, "retry", "first", "-t", "gamma", "--run-id", "named")
+    assert {target for target, _, _ in ended(project, "named")} == {"gamma"}
+
+
+def test_retry_reports_an_unfinished_host_that_is_no_longer_selected(project: Path) -> None:
+    assert apply(project, "first") == 1
+    (project / "fix.yml").write_text(f"targets: beta\n{PLAYBOOK}")
+    done = preflight(project, "retry")
+    assert done.code == 2
+    assert "alpha: unfinished in run first, but no longer among" in done.err
+    (project / "fix.yml").write_text(f"targets: alpha\n{PLAYBOOK}")
+    (project / "alpha.fixed").touch()
+    done = preflight(project, "retry")
+    assert done.code == 0
+    assert "no longer among" not in done.out + done.err

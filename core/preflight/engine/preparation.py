@@ -16,7 +16,7 @@ from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.plan.planner import TargetPlan, plan
-from preflight.plan.retry import plan_retry
+from preflight.plan.retry import keep_run_targets, plan_retry
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -37,6 +37,7 @@ from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.validation.conflicts import find_conflicts
 from preflight.validation.lint import lint_playbook
+from preflight.validation.reserved_names import misspelt_inventory_names, shadowed_vars
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import guarded_ansible_vars, hidden_vars, misspelt_vars
@@ -63,6 +64,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
     reboot_journal: Path | None = None  # set for a bundle; see Builtin.in_bundle
     verify_folder: VerifyFolder | None = None  # set for a bundle
     single_target: bool = True
+    retry_warnings: list[Problem] = []
 
     @property
     def settings(self) -> Settings:
@@ -90,13 +92,16 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
         warnings = misspelt_vars(self.playbook, self.project, self.plans, _overrides(self.request))
         warnings += hidden_vars(self.playbook, self.project, self.plans, _overrides(self.request))
         warnings += guarded_ansible_vars(self.playbook, self.plans)
+        warnings += shadowed_vars(self.playbook, self.plans)
+        if not self.request.bundle:  # a bundle knows only its own host
+            warnings += misspelt_inventory_names(self.playbook, self.project)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
         warnings += find_conflicts(self.plans, self.discovery.names).warnings
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )
-        return [*self.project.warnings, *warnings, *lint_warnings]
+        return [*self.project.warnings, *self.retry_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings
@@ -176,8 +181,11 @@ def try_prepare(
     for plugin in discovery.plugins:
         _log.debug("found plugin %s at %s", plugin.name, plugin.path)
     retry = request.retry
+    retry_warnings: list[Problem] = []
     if retry is not None and not problems:
-        plans = attempt(lambda: plan_retry(plans, retry)) or []
+        selected = {plan.host.name for plan in plans}
+        narrowed = attempt(lambda: keep_run_targets(plan_retry(plans, retry), selected, retry))
+        plans, retry_warnings = narrowed or ([], [])
     if project is None:
         return None, problems
     vault = Vault(
@@ -195,6 +203,7 @@ def try_prepare(
         plans=plans,
         vault=vault,
         single_target=len(hosts or []) == 1,
+        retry_warnings=retry_warnings,
     )
     return prepared, problems
 

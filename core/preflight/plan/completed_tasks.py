@@ -8,7 +8,14 @@ from copy import deepcopy
 import msgspec
 
 from preflight.errors import Reason
-from preflight.events import Event, ItemFinished, TargetStarted, TaskFinished, TaskStarted
+from preflight.events import (
+    Event,
+    ItemFinished,
+    RunStarted,
+    TargetStarted,
+    TaskFinished,
+    TaskStarted,
+)
 
 _DONE = ("ok", "changed", "ignored")
 
@@ -18,7 +25,8 @@ class Retry(msgspec.Struct, frozen=True, kw_only=True):
 
     Each of ``paths`` names a target, or an action or task on one; ``""`` means everything. ``done``
     maps targets to the keys of the tasks completed by that run or by those it retried. ``planned``
-    lists the playbook's task keys at that time.
+    lists the playbook's task keys at that time. ``targets`` maps the targets of those runs to
+    whether they completed every task; it is empty if they are unknown.
     """
 
     run_id: str
@@ -27,6 +35,7 @@ class Retry(msgspec.Struct, frozen=True, kw_only=True):
     planned: Sequence[str] = ()
     unfinished: dict[str, dict[str, list[int]]] = {}
     statuses: dict[str, dict[str, str]] = {}
+    targets: dict[str, bool] = {}
 
 
 def task_statuses(events: Iterable[Event], earlier: Retry | None) -> dict[str, dict[str, str]]:
@@ -92,6 +101,20 @@ def planned_tasks(events: Iterable[Event]) -> list[str]:
     """Return the keys of the tasks that a run planned for any target."""
     started = (event for event in events if isinstance(event, TargetStarted))
     return list(dict.fromkeys(task.key for event in started for task in event.tasks))
+
+
+def completed_targets(
+    events: Iterable[Event], done: Mapping[str, Sequence[str]], earlier: Retry | None
+) -> dict[str, bool]:
+    """Map the targets of a run, and of those it retried, to whether all their tasks are done."""
+    targets = dict.fromkeys(earlier.done, True) | earlier.targets if earlier else {}
+    for event in events:
+        if isinstance(event, RunStarted):
+            targets |= dict.fromkeys(event.targets, False)
+        elif isinstance(event, TargetStarted):
+            keys = {task.key for task in event.tasks}
+            targets[event.target] = keys.issubset(done.get(event.target, ()))
+    return targets
 
 
 def intersect_paths(paths: Sequence[str], bounds: Sequence[str]) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 import msgspec
 
@@ -58,6 +58,35 @@ def plan_retry(plans: Sequence[TargetPlan], retry: Retry) -> list[TargetPlan]:
                 )
             )
     return narrowed
+
+
+def keep_run_targets(
+    remaining: Sequence[TargetPlan], selected: Collection[str], retry: Retry
+) -> tuple[list[TargetPlan], list[Problem]]:
+    """Drop the plans of targets that are new since the run, unless a path names them.
+
+    Also return warnings about them, and about unfinished targets that are no longer ``selected``.
+    Raises :class:`ConfigError` if only the latter are left.
+    """
+    if not retry.targets:
+        return list(remaining), []
+    named = {path.partition("/")[0] for path in retry.paths}
+    known = named | retry.targets.keys()
+    plans = [plan for plan in remaining if plan.host.name in known]
+    warnings: list[Problem] = []
+    if new := [plan.host.name for plan in remaining if plan.host.name not in known]:
+        message = f"left out, as not part of run {retry.run_id}: use apply"
+        warnings.append(Problem(f"{_format_names(new)}: {message}"))
+    unfinished = (name for name, is_complete in retry.targets.items() if not is_complete)
+    if lost := [name for name in unfinished if name not in selected and named & {"", name}]:
+        message = (
+            f"unfinished in run {retry.run_id}, but no longer among the playbook's targets: "
+            "restore the inventory and targets, or use apply"
+        )
+        warnings.append(Problem(f"{_format_names(lost)}: {message}"))
+        if not plans:
+            raise ConfigError(warnings)
+    return plans, warnings
 
 
 def _all_tasks(plans: Sequence[TargetPlan]) -> list[TaskSpec]:

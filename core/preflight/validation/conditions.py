@@ -1,4 +1,4 @@
-"""Warn about conditions that are true whatever the target's state.
+"""Warn about conditions that are always true, and find what templates look up and compare.
 
 Imported on first use, because it needs Jinja.
 """
@@ -11,7 +11,8 @@ from functools import lru_cache
 from jinja2 import nodes
 
 from preflight.errors import PreflightError
-from preflight.project.templating.parser import parse
+from preflight.project.playbook.used_vars import Text
+from preflight.project.templating.parser import parse, parse_file
 from preflight.project.templating.references import lookup_path, operands
 
 _BOOLEAN_WORDS = ("", "true", "false", "yes", "no", "on", "off", "0", "1")
@@ -61,3 +62,41 @@ def _defined_flag(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator
             yield f"{name}.stat.{flag} is defined even for a missing path: test {name}.exists"
         case _:
             pass
+
+
+def lookups(text: Text) -> Iterator[tuple[str, ...]]:
+    """Yield each lookup, such as ``env.HOME``. A computed key is ``""``."""
+    pending: list[nodes.Node] = [_tree(text)]
+    while pending:
+        node = pending.pop()
+        if path := lookup_path(node):
+            yield path
+        elif isinstance(node, nodes.Getitem) and (path := lookup_path(node.node)):
+            yield (*path, "")
+            pending.append(node.arg)
+        else:
+            pending += node.iter_child_nodes()
+
+
+def compared_names(text: Text) -> Iterator[tuple[str, str]]:
+    """Yield ``("group", name)`` and ``("host", name)`` for each test of the target's identity."""
+    for node in _tree(text).find_all(nodes.Compare):
+        left, right, is_in = node.expr, node.ops[0].expr, node.ops[0].op in ("in", "notin")
+        if is_in and lookup_path(right) == ("target", "groups"):
+            kind, values = "group", [left]
+        elif lookup_path(left) != ("target", "name"):
+            continue
+        elif is_in and isinstance(right, nodes.List | nodes.Tuple):
+            kind, values = "host", right.items
+        else:
+            kind, values = "host", [right] if node.ops[0].op in ("eq", "ne") else []
+        yield from ((kind, str(item.value)) for item in values if isinstance(item, nodes.Const))
+
+
+def _tree(text: Text) -> nodes.Template:
+    try:
+        if text.file:
+            return parse_file(text.text, text.names)[0]
+        return parse(text.text, condition=text.condition, names=text.names)
+    except PreflightError:  # reported as an error
+        return nodes.Template([])

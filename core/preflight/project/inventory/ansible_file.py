@@ -15,7 +15,12 @@ from pathlib import Path
 from typing import NamedTuple, cast
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, is_portable
+from preflight.project.inventory.ansible_yaml import (
+    VAULT_HEADER,
+    AnsibleBuilder,
+    base_60_warnings,
+    is_portable,
+)
 from preflight.project.inventory.csv_hosts import MAX_HOSTS, is_spreadsheet
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.nested import KeyPath, as_dict
@@ -250,6 +255,7 @@ def _as_data(value: object) -> object:
 
 def _read_yaml(source: Source, inventory: AnsibleInventory) -> None:
     inventory.sources.append(source)
+    inventory.warnings += base_60_warnings(source)
     groups = as_dict(source.data)
     if isinstance(groups.get("plugin"), str) or "_meta" in groups:
         raise ConfigError([source.problem(_DYNAMIC)])

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import cast
 
 import yaml
 from yaml.constructor import SafeConstructor
 from yaml.resolver import Resolver
 
+from preflight.errors import Problem
 from preflight.project.nested import KeyPath, as_dict, as_list
-from preflight.project.parsing.source import PLAIN, Builder
+from preflight.project.parsing.source import PLAIN, Builder, Source
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"
 ENCRYPTED = f"{VAULT_HEADER} (not readable)"
@@ -20,6 +21,7 @@ ENCRYPTED = f"{VAULT_HEADER} (not readable)"
 
 _CONVERTED = ("null", "bool", "int", "float")  # dates stay text
 _OCTAL = re.compile(r"0[0-9_]+")
+_BASE_60 = re.compile(r"[1-9][0-9]*(?::[0-5]?[0-9])+")
 _resolve = cast("Callable[[type, str, tuple[bool, bool]], str]", Resolver().resolve)  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
 
 
@@ -51,6 +53,20 @@ class AnsibleBuilder(Builder):
     def key_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
         """Return a key as it is written."""
         return node.value
+
+
+def base_60_warnings(source: Source) -> Iterator[Problem]:
+    """Warn about unquoted times and hardware addresses: YAML 1.1 reads ``22:30`` as 1350."""
+    pending: list[tuple[yaml.Node | None, KeyPath]] = [(source.root, ())]
+    while pending:
+        node, path = pending.pop()
+        if isinstance(node, yaml.MappingNode):
+            pending += [(value, (*path, key.value)) for key, value in node.value]
+        elif isinstance(node, yaml.SequenceNode):
+            pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
+        elif node is not None and node.tag == PLAIN and _BASE_60.fullmatch(node.value):
+            message = "digits with colons are read as one number, as in Ansible: put them in quotes"
+            yield source.problem(message, path)
 
 
 def is_portable(value: object) -> bool:

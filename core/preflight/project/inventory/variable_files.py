@@ -11,7 +11,7 @@ from typing import TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder
+from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
 from preflight.project.nested import as_dict
 from preflight.project.parsing.source import Builder, Source, parse_source, read_text
 from preflight.project.parsing.suggest import did_you_mean
@@ -112,6 +112,8 @@ class VariableFiles:
         if not isinstance(source.data, dict | None):
             self.problems.append(source.problem("must be a map of variables: write 'name: value'"))
         self.sources.append(source)
+        if self._builder is AnsibleBuilder:
+            self.warnings += base_60_warnings(source)
         for name, value in variables.items():
             layer.set(name, value, partial(source.problem, path=(name,), key=True))
         return layer

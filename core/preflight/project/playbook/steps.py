@@ -246,7 +246,9 @@ class StepReader:
         An expression is evaluated only if the earlier ones are true, so they can guard it.
         """
         for text_path, text in texts_with_paths(path, value):
-            if not text.lstrip().startswith("{{") or not check_template(text, names=names):
+            if not text.strip():
+                self.add_error(text_path, "is empty: write an expression")
+            elif not text.lstrip().startswith("{{") or not check_template(text, names=names):
                 self.add_error(text_path, check_template(text, condition=True, names=names))
         templates: dict[str, object] = {}
         earlier: list[str] = []

@@ -171,3 +171,11 @@ def test_files_saved_on_windows(tmp_path: Path, text: str, encoding: str) -> Non
     (tmp_path / "hosts").write_text(text, encoding=encoding, newline="\r\n")
     assert find_project(tmp_path).hosts == expected
     assert (expected[0].groups, expected[0].vars) == (["a"], {"x": "é"})
+
+
+def test_unquoted_time_draws_a_warning(tmp_path: Path) -> None:
+    (tmp_path / "group_vars").mkdir()
+    (tmp_path / "group_vars/all.yml").write_text("a: '22:30'\nb: 08:30\nc: [12:34:56:12:34:56]\n")
+    text = "all:\n  hosts:\n    pc: {closes: 22:30}\n"
+    found = warnings(load(tmp_path, text, extra="  vars_dir: .\n"))
+    assert [warning.partition(" are")[0] for warning in found] == ["3: digits with colons"] * 2
