@@ -51,7 +51,7 @@ async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
         await ui.press(*"cont", "enter", "space", "down", "space", "down", "R", "enter")
         await ui.press("A", "enter")
         await ui.sees("Apply to 2 targets", "in production on lobby-02, lobby-03")
-        await ui.press("escape", "x", "!", *"df -h", "enter")
+        await ui.press("escape", "m", "!", *"df -h", "enter")
         await ui.sees("df -h in production on lobby-02, lobby-03")
         await ui.press("y", "S")
         await ui.sees("A shell needs SSH, and gallery-01 uses winrm.")

@@ -174,7 +174,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.apply_target", "A", "apply", "apply a playbook (asks)", "targets"),
     Key("home.doctor", "D", "doctor", "diagnose the connection with doctor", "targets"),
     Key("home.shell", "S", "shell", "open an SSH shell", "targets"),
-    Key("home.actions", "x", "actions", "list what can be done with the selection", "targets"),
+    Key("home.actions", "m", "actions", "list what can be done with the selection", "targets"),
     Key("home.choose_targets", "t", "choose_targets", "choose targets and groups", "playbooks"),
     Key("home.choose_tags", "T", "choose_tags", "choose tags", "playbooks"),
     Key("home.variables", "v", "variables", "set variables and secret variables", "playbooks"),
