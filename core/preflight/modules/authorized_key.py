@@ -19,7 +19,8 @@ removes keys with such options.
 
 An expired key, a DSA key and a home folder that others may write to get a warning. `exclusive` is
 refused if only such keys would remain. The task does not read the server's configuration, and
-cannot tell whether `from` includes your address, but warns about a space in it.
+cannot tell whether `from` includes your address, but warns about a space in it. An sshd with
+`UsePAM no` refuses all keys of a locked account, such as a new one without a password.
 
 ## On POSIX
 
@@ -234,7 +235,10 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         _, changes = _edit(params, state)
         if changes:
             expect_writable(state.path, state.file)
-        return Diff(changes=[*changes, *state.access])
+        # An earlier task may create the folder or the file, which must not void a review.
+        implied = [change for change in state.access if state.home and change.before is None]
+        access = [change for change in state.access if change not in implied]
+        return Diff(changes=[*changes, *access], implied=implied)
 
     async def change(
         self, params: AuthorizedKeyParams, state: KeyFile, _diff: Diff, ctx: TaskContext, /

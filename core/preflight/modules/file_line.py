@@ -228,7 +228,8 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         params = bind(args, FileLineParams)
         line = params.line
         if isinstance(line, str) and (not line.strip() or set(line) & {"\r", "\n", "\0"}):
-            raise invalid(f"line must be one non-empty line, got {line!r}")
+            hint = ": in YAML, write >- instead of > or |" if line.endswith("\n") else ""
+            raise invalid(f"line must be one non-empty line, got {line!r}{hint}")
         try:
             params.edit.check()
         except ValueError as exc:

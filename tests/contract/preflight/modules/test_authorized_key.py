@@ -81,6 +81,13 @@ def key_file(tmp_path, monkeypatch):
     return tmp_path / ".ssh/authorized_keys"
 
 
+@pytest.mark.usefixtures("key_file")
+async def test_diff_stays_the_same_when_an_earlier_task_creates_the_file(bench):
+    reviewed = await bench.check("authorized_key", user="nobody", key=BO)
+    await bench.apply("authorized_key", user="nobody", key=ANNA)
+    assert (await bench.check("authorized_key", user="nobody", key=BO)).changes == reviewed.changes
+
+
 async def test_key_file_in_the_home_is_private_to_the_account(bench, key_file):
     def permissions():
         return [

@@ -54,6 +54,7 @@ async def test_creates_missing_file(bench: Workbench) -> None:
         ({}, "line is missing"),
         ({"like": "x"}, "line is missing"),
         ({"line": "a\nb"}, "must be one non-empty line"),
+        ({"line": "a\n"}, "write >- instead"),
         ({"line": " "}, "must be one non-empty line"),
         ({"regex": "a", "replace": "b", "ensure": "absent"}, "contradict each other"),
         ({"line": "a", "like": ""}, "like must be one non-empty line"),
