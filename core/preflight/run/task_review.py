@@ -187,6 +187,10 @@ class TaskReview:
         """Raise :class:`ReviewError` unless the approved check of the item showed ``changes``."""
         index, expected = ctx.item_index, self._expected
         was_checked = not expected.unchecked >> index & 1 if expected else bool(self._approval)
+        if not was_checked and "delete" in self._inputs.spec.params:
+            for change in changes:  # the task itself does not show what it would delete
+                if change.after is None:
+                    _refuse(f"{change.path} would be deleted, which the review did not show")
         if not was_checked or self._inputs.module.is_command:
             return  # the review showed the task itself, without a diff
         shown = self._shown.get(index, {})
