@@ -1,5 +1,6 @@
 """A due ``on_change`` task is never forgotten, and never runs twice without cause."""
 
+import json
 import signal
 
 import pytest
@@ -184,11 +185,56 @@ def test_task_that_failed_without_a_change_leaves_nothing_due(site, cause):
     assert site.read("log") is None
 
 
-def test_handler_that_is_due_warns_if_it_reads_the_new_result_of_its_cause(site):
+def test_due_handler_sees_its_cause_as_changed(site):
     restart = {**RESTART, "for_each": "{{ [1] if conf.changed else [] }}"}
     site.playbook({**CONF, "register": "conf"}, restart)
     site.apply("--skip-tags", "late")
-    assert "is due from an earlier run" in site.apply()
-    site.write("conf", "old")
-    assert "is due from an earlier run" not in site.apply()
+    site.apply()
+    site.apply()
     assert site.read("log") == "r"
+
+
+def loop_over_changed(site, names, *between):
+    conf = {"name": "conf", "register": "conf", "for_each": list(names), "tags": ["early"]}
+    changed = "{{ conf.results | selectattr('changed') | map(attribute='item') | list }}"
+    site.playbook(
+        {**conf, "file": {"dest": "{{ item }}", "content": "new"}},
+        *between,
+        {**RESTART, "for_each": changed, **sh("printf {{ item }} >>log")},
+    )
+
+
+@pytest.mark.parametrize("processes", ["1", pytest.param("2", marks=pytest.mark.slow)])
+def test_due_handler_sees_the_items_that_earlier_runs_changed(site, processes):
+    site.targets("one", "two")
+    site.write("b", "new")
+    only_one = {"when": "target.name == 'one'"}
+    for names, gate, code in (("ab", "false", 1), ("cba", "false", 1), ("abcd", "true", 0)):
+        loop_over_changed(site, names, sh(gate))
+        tasks = json.loads(site.read("site.yml"))["tasks"]
+        site.playbook(*(task | only_one for task in tasks))
+        site.apply("--processes", processes, code=code)
+    assert site.read("log") == "acd"
+    site.apply()
+    assert site.read("log") == "acd"
+
+
+def test_changed_items_survive_a_kill_and_a_review(site):
+    site.write("b", "new")
+    loop_over_changed(site, "ab", PAUSE)
+    with Command(site.folder, "apply", "site.yml") as command:
+        wait_until((site.folder / "paused").exists)
+        command.process.kill()
+        assert command.finish() == -signal.SIGKILL
+    site.run("check", "site.yml", "--save", "seen")
+    site.run("apply", "--reviewed", "seen")
+    assert site.read("log") == "a"
+
+
+def test_due_handler_fails_if_the_loop_that_it_reads_is_skipped(site):
+    loop_over_changed(site, "ab")
+    site.apply("--skip-tags", "late")
+    assert "apply both tasks" in site.apply("--skip-tags", "early", code=1)
+    loop_over_changed(site, "a")
+    assert "is due from an earlier run" in site.apply()
+    assert site.read("log") == "a"

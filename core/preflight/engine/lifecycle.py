@@ -202,7 +202,7 @@ class Engine:
             verify_folder=prepared.verify_folder,
             review=request.review,
             review_keys=_review_keys(prepared.vault.keys_text, state_key),
-            digests=None if request.dry_run else digests,
+            digests=digests,
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
         )

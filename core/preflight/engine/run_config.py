@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     """The picklable configuration of a run, shared with its workers.
 
-    ``configs`` maps plugin names to their configuration. ``digests`` is ``None`` in a dry run.
+    ``configs`` maps plugin names to their configuration.
     ``tracked_tasks`` holds the keys of the tasks that update the state before they make a change.
     """
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
 from typing import Protocol
@@ -44,12 +44,18 @@ class StateStore(Protocol):
     tracked_tasks: frozenset[str]
     """The keys of the tasks for which :meth:`before_change` has an effect."""
 
-    async def before_change(self, target: str, task: str) -> None:
-        """Durably record that ``task`` is about to make a change, if a later run must know."""
+    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
+        """Durably record that ``task`` is about to make a change, if a later run must know.
+
+        ``items`` holds the digests of the loop items that need one, by index.
+        """
         ...
 
-    async def claim(self, target: str, handler: str) -> bool:
-        """Take over the triggers that earlier runs left a handler; return whether it is due."""
+    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
+        """Take over the triggers that earlier runs left a handler; return ``None`` if not due.
+
+        The result maps the causes in those runs to the digests of their changed loop items.
+        """
         ...
 
     async def unfinished(self, target: str) -> dict[str, list[int]]:

@@ -89,11 +89,6 @@ class Outcomes:
             return Reason.DEPENDENCY_FAILED
         return Reason.NOT_APPROVED if reasons else None
 
-    def reads_later_result(self, spec: TaskSpec) -> bool:
-        """Return whether a handler is due from an earlier run, but reads a cause's new result."""
-        inherited = spec.key in self.due and self._changed.isdisjoint(spec.on_change)
-        return inherited and not self._dry_run and not spec.reads.keys().isdisjoint(spec.on_change)
-
     def is_untriggered(self, spec: TaskSpec) -> bool:
         """Return whether this is an ``on_change`` task that nothing has triggered."""
         reacts = bool(spec.on_change) and spec.key not in self.due

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
+from typing import cast
 
 from msgspec.structs import replace
 
@@ -16,6 +17,7 @@ from preflight.project.templating.results import OUTPUT_FIELDS, UNKNOWN, Result,
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition
 from preflight.run.loop_items import loop_values
+from preflight.run.state.digests import Digests
 
 _TRUNCATED = Unavailable(
     Reason.TEMPLATE_ERROR,
@@ -26,6 +28,10 @@ _NOT_STORED = Unavailable(
     Reason.TEMPLATE_ERROR,
     "is unknown in a retry, because its task finished in an earlier run: use apply, or set "
     "'read_only: true' on that task if it changes nothing",
+)
+_SKIPPED_SINCE = Unavailable(
+    Reason.TEMPLATE_ERROR,
+    "lacks the items that an earlier run changed, because its task was skipped: apply both tasks",
 )
 
 
@@ -176,6 +182,32 @@ def absent_results(tasks: Sequence[TaskSpec], earlier: Mapping[str, str]) -> dic
                 fields.update(dict.fromkeys((*OUTPUT_FIELDS, "results"), _NOT_STORED))
             results[key] = Result(task.reads[key], fields)
     return results
+
+
+def with_earlier_changes(
+    result: Result, items: Collection[str], digests: Digests
+) -> tuple[Result, bool]:
+    """Mark a result, and the loop ``items`` with these digests, as changed by an earlier run.
+
+    Also return whether that restores all that a handler could have read in that run.
+    """
+    result = result.replace(changed=True)
+    names = set(result)  # `in` on the result itself would read the field
+    if "results" not in names:
+        return result, "rc" not in names
+    wanted = set(items)
+    try:
+        entries = cast("list[Result]", result["results"])
+        found = [digests.of_value(entry["item"]) for entry in entries]
+    except PreflightError:  # the handler fails in the same way if it reads them
+        return result, True
+    if result["skipped"] and not entries:
+        return result.replace(results=_SKIPPED_SINCE), True
+    entries = [
+        entry.replace(changed=True) if digest in wanted else entry
+        for entry, digest in zip(entries, found, strict=True)
+    ]
+    return result.replace(results=entries), bool(wanted) and wanted <= set(found)
 
 
 def _status_fields(status: str) -> dict[str, object]:

@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 from typing import cast
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from preflight.control import CancelRequest, Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
@@ -43,7 +43,7 @@ from preflight.run.offline_targets import connect_when_online
 from preflight.run.outcomes import Outcomes
 from preflight.run.prefetch import CheckPrefetcher
 from preflight.run.requirements import RequirementChecker
-from preflight.run.results import absent_results
+from preflight.run.results import absent_results, with_earlier_changes
 from preflight.run.task_run import TaskRun
 from preflight.system.cancellation import unwrap_exception_group
 
@@ -209,12 +209,11 @@ class TargetRun:
             unfinished = await state.unfinished(self._name) | unfinished
 
         async def run(index: int, spec: TaskSpec) -> None:
-            if spec.on_change and state and await state.claim(self._name, spec.key):
-                self._outcomes.due.add(spec.key)
+            task_context = await self._claim_triggers(spec, target_context)
             # A background task could invalidate prefetched results at any time.
             check = prefetcher.check if background.is_idle else check_directly
             task_run = TaskRun(
-                target_context,
+                task_context,
                 spec,
                 index,
                 pending_paths=pending_paths,
@@ -222,11 +221,6 @@ class TargetRun:
                 finished_items=unfinished.get(spec.key),
             )
             status = self._skip_if_blocked(task_run, spec)
-            if status is None and self._outcomes.reads_later_result(spec):
-                self._warn(
-                    f"{spec.key} is due from an earlier run, but reads a result of this run, in "
-                    "which nothing changed, so it may leave work undone: rely on on_change alone"
-                )
             if spec.barrier:
                 prefetcher.invalidate()
                 barriers.arrive(self._name, spec.key)
@@ -256,6 +250,28 @@ class TargetRun:
                 background = BackgroundTasks(group, target_context.modules)
                 for index, spec in enumerate(self._plan.tasks):
                     await background.run(spec, partial(run, index, spec))
+
+    async def _claim_triggers(self, spec: TaskSpec, context: TargetContext) -> TargetContext:
+        """Note whether a handler is due, and add its earlier causes to the results it reads."""
+        state = context.state if spec.on_change else None
+        causes = await state.claim(self._name, spec.key) if state else None
+        if causes is None:
+            return context
+        self._outcomes.due.add(spec.key)
+        read = causes.keys() & spec.reads.keys() & context.results.keys()
+        if not read or context.digests is None:
+            return context
+        results = dict(context.results)
+        for key in sorted(read):
+            results[key], is_whole = with_earlier_changes(
+                results[key], causes[key], context.digests
+            )
+            if not is_whole and not context.dry_run:
+                self._warn(
+                    f"{spec.key} is due from an earlier run, but the output or loop items of {key} "
+                    "may have differed in that run: check that no work is left undone"
+                )
+        return replace(context, results=results)
 
     async def _wait_at_barrier(
         self, task_run: TaskRun, spec: TaskSpec, slot: Slot, barriers: BarrierGroup

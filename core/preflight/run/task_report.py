@@ -75,7 +75,7 @@ class TaskReport:
 
     def set_params(self, args: Mapping[str, object]) -> None:
         """Record the task's params, as digests and as display text."""
-        if self._context.digests is not None:
+        if self._context.digests is not None and not self._context.dry_run:
             self.param_digests |= self._context.digests.of(args)
         self._display_params = display_params(args, self._context.mask)
 

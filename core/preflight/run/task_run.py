@@ -26,7 +26,7 @@ from preflight.run.check_batching import Check, PreparedCheck, check_directly
 from preflight.run.context import TargetContext
 from preflight.run.dry_run import changed_paths, classify_failure
 from preflight.run.locks import lock_resources, machine_id
-from preflight.run.loop_items import first_args
+from preflight.run.loop_items import first_args, loop_values
 from preflight.run.loop_run import FailedApply, LoopRun
 from preflight.run.results import CommandModule, ReadingModule, TaskResults
 from preflight.run.retries import RetryingModule
@@ -228,7 +228,8 @@ class TaskRun:
         if context.verify_folder is not None:
             self._inputs.verify_folders(context.verify_folder)
         await self._review.bind(ctx)
-        self.report.param_digests = await self._inputs.state_digests(context.digests)
+        digests = None if context.dry_run else context.digests
+        self.report.param_digests = await self._inputs.state_digests(digests)
         self._param_secrets.clear()  # secrets in when and become reach no file
         if self._spec.for_each is not None:
             return await self._run_loop(module, ctx)
@@ -324,9 +325,19 @@ class TaskRun:
         """Enforce the review and update the state. Call this before every change."""
         await self._review.authorize()
         if self._context.state is not None:
-            await self._context.state.before_change(self._context.target.name, self._spec.key)
+            target, items = self._context.target.name, self._due_items()
+            await self._context.state.before_change(target, self._spec.key, items)
         bases, basis = self._context.bases, self.report.basis
         self.report.started("apply", bases and basis and bases.claims(self._inputs, basis))
+
+    def _due_items(self) -> dict[int, str]:
+        """Return the digests of the registered loop items that need a change, by index."""
+        digests = self._context.digests
+        if self._items is None or digests is None or not self._spec.register:
+            return {}
+        values = loop_values(self._spec, self._scope)
+        due = (index for index, status in enumerate(self._items.statuses) if status == "due")
+        return {index: digests.of_value(values[index]) for index in due}
 
     async def _detect_change(self, failures: Iterable[FailedApply]) -> None:
         """Check again after a failure, if a later run must know whether the target has changed."""

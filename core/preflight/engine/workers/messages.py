@@ -79,6 +79,7 @@ class Call(_Message, frozen=True, kw_only=True, tag="call"):
     target: str
     task: str = ""
     limit: int = 0
+    items: tuple[tuple[int, str], ...] = ()
 
 
 class Reply(_Message, frozen=True, kw_only=True, tag="reply"):

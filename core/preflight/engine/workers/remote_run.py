@@ -104,7 +104,7 @@ class RemoteTargetRun(TargetRun):
             case "take_turn":
                 return await barriers.take_turn(self._name, call.task, call.limit)
             case "before_change" if state and call.task in self._running:  # else it was cancelled
-                return await state.before_change(self._name, call.task)
+                return await state.before_change(self._name, call.task, dict(call.items))
             case "claim" if state:
                 return await state.claim(self._name, call.task)
             case "unfinished" if state:

@@ -13,7 +13,7 @@ import pickle
 import sys
 import threading
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import BinaryIO, NoReturn, cast
 
 from preflight.control import RunControl
@@ -103,7 +103,9 @@ class _MainProcess:
         self._replies: dict[Call, asyncio.Future[object]] = {}
 
     async def call(self, method: Method, target: str, task: str = "", limit: int = 0) -> object:
-        call = Call(method=method, target=target, task=task, limit=limit)
+        return await self._ask(Call(method=method, target=target, task=task, limit=limit))
+
+    async def _ask(self, call: Call) -> object:
         future = self._replies[call] = asyncio.Future[object]()
         self.send(call)
         return await future
@@ -114,12 +116,13 @@ class _MainProcess:
         if future is not None and not future.done():
             future.set_result(reply.result)
 
-    async def before_change(self, target: str, task: str) -> None:
+    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
         if task in self.tracked_tasks:
-            await self.call("before_change", target, task)
+            pairs = tuple(items.items())
+            await self._ask(Call(method="before_change", target=target, task=task, items=pairs))
 
-    async def claim(self, target: str, handler: str) -> bool:
-        return bool(await self.call("claim", target, handler))
+    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
+        return cast("dict[str, list[str]] | None", await self.call("claim", target, handler))
 
     async def unfinished(self, target: str) -> dict[str, list[int]]:
         return cast("dict[str, list[int]]", await self.call("unfinished", target))

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import ChainMap, defaultdict
 from collections.abc import Iterator, Mapping
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
 
@@ -33,6 +33,10 @@ class Result(Mapping[str, object]):
     def unknown(cls, name: str) -> Result:
         """Return the result of a task whose outcome cannot be predicted."""
         return cls(name, defaultdict(lambda: UNKNOWN, dict.fromkeys(STATUS_FIELDS, UNKNOWN)))
+
+    def replace(self, **fields: object) -> Result:
+        """Return a copy with other values for some fields."""
+        return Result(self.path, ChainMap(fields, cast("dict[str, object]", self._fields)))
 
     def __getitem__(self, key: str) -> object:
         value = self._fields[key]

@@ -57,7 +57,8 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
     """An obligation to run the task ``handler`` because the task ``cause`` made a change.
 
     ``definition`` is a digest of the handler's module and params. ``owner`` identifies the run
-    that intends to run the handler, if any.
+    that intends to run the handler, if any. ``items`` holds the digests of the loop items that
+    may have changed, if the handler reads the result of ``cause``.
     """
 
     handler: str
@@ -65,6 +66,7 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
     definition: str = ""
     cause: str = ""
     owner: str = ""
+    items: tuple[str, ...] = ()
 
 
 class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

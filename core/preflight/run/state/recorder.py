@@ -15,7 +15,7 @@ import asyncio
 import secrets
 import time
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from preflight.errors import ConfigError, Reason
@@ -59,6 +59,12 @@ class _Progress:
     """The handler and the cause of each trigger that this run owns."""
     due: set[str] = field(default_factory=set[str])
     """The handlers that must run in this run."""
+    changing_items: dict[str, dict[int, str]] = field(default_factory=dict[str, dict[int, str]])
+    """For each cause, the digests of the loop items that this run may have changed, by index."""
+    claimed: dict[str, dict[str, list[str]]] = field(
+        default_factory=dict[str, dict[str, list[str]]]
+    )
+    """For each handler, its causes in earlier runs, and the digests of their changed items."""
     applying: set[str] = field(default_factory=set[str])
     maybe_changed: set[str] = field(default_factory=set[str])
     warnings: set[str] = field(default_factory=set[str])
@@ -68,6 +74,22 @@ class _Progress:
     inherited: dict[str, PartialApply] = field(default_factory=dict[str, PartialApply])
     """The ``creates`` tasks that earlier runs left half applied."""
     finished: bool = False
+
+    def claim(self, handler: str, foreign: set[Trigger]) -> None:
+        """Move the handler's triggers that have no owner from ``foreign`` to this run."""
+        for trigger in list(foreign):
+            if trigger.handler == handler and not trigger.owner:
+                foreign.remove(trigger)
+                causes = self.claimed.setdefault(handler, {})
+                causes.setdefault(trigger.cause, []).extend(trigger.items)
+                self.triggers.add((handler, trigger.cause))
+                self.maybe_changed.add(trigger.cause)
+                self.due.add(handler)
+
+    def items(self, handler: str, cause: str) -> list[str]:
+        """Return the digests of the loop items whose change the handler has yet to see."""
+        earlier = self.claimed.get(handler, {}).get(cause, [])
+        return [*earlier, *self.changing_items.get(cause, {}).copy().values()]
 
 
 class StateRecorder:
@@ -117,6 +139,8 @@ class StateRecorder:
             self._progress[event.target].applying.add(event.task)
         elif isinstance(event, ItemFinished):
             self._update_triggers(event)
+            if event.status in ("ok", "skipped"):
+                self._progress[event.target].changing_items.get(event.task, {}).pop(event.index, "")
             if event.task in self._creates and event.status in ("ok", "changed"):
                 progress = self._progress[event.target]
                 progress.finished_items.setdefault(event.task, []).append(event.index)
@@ -144,29 +168,35 @@ class StateRecorder:
         }
         return {key: partial.finished_items for key, partial in inherited.items()}
 
-    async def before_change(self, target: str, task: str) -> None:
+    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
         """Return once the task's triggers and its in-progress mark, if any, are on disk."""
         progress = self._progress[target]
-        handlers = set(self._handlers.by_cause.get(task, ())) - progress.due
+        progress.changing_items[task] = dict(items)
+        handlers = {
+            handler
+            for handler in self._handlers.by_cause.get(task, ())
+            if handler not in progress.due or task in self._tasks[handler].reads
+        }
         progress.triggers.update({(handler, task) for handler in handlers})
         if task in self._creates:
             progress.in_progress.add(task)
         if handlers or task in self._creates:
             self._warn(target, progress, await asyncio.to_thread(self._write, target, progress))
 
-    async def claim(self, target: str, handler: str) -> bool:
-        """Take over the triggers that earlier runs left a handler; return whether it is due."""
+    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
+        """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
         progress = self._progress[target]
         try:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
-            return handler in progress.due
+            return {} if handler in progress.due else None
         triggers, _ = self._foreign_triggers(state)
         if any(trigger.handler == handler and not trigger.owner for trigger in triggers):
             if self._read_only:
-                return True
-            self._warn(target, progress, self._write(target, progress, claim=handler))
-        return handler in progress.due
+                progress.claim(handler, triggers)
+            else:
+                self._warn(target, progress, self._write(target, progress, claim=handler))
+        return progress.claimed.get(handler, {}) if handler in progress.due else None
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
         handlers = self._handlers.by_cause.get(event.task)
@@ -265,12 +295,7 @@ class StateRecorder:
             with lock_state(path):
                 stored = self._read(target)
                 foreign, warnings = self._foreign_triggers(stored)
-                for trigger in list(foreign):
-                    if trigger.handler == claim and not trigger.owner:
-                        foreign.remove(trigger)
-                        progress.triggers.add((claim, trigger.cause))
-                        progress.maybe_changed.add(trigger.cause)
-                        progress.due.add(claim)
+                progress.claim(claim, foreign)
                 write_state(path, self._merge(stored, progress, foreign))
         except (OSError, ConfigError) as exc:
             problem = f"{path}: {exc.strerror}" if isinstance(exc, OSError) else exc
@@ -283,7 +308,7 @@ class StateRecorder:
     ) -> PlaybookState:
         owner = "" if progress.finished else self._owner
         triggers = foreign | {
-            self._handlers.trigger(handler, cause, owner)
+            self._handlers.trigger(handler, cause, owner, progress.items(handler, cause))
             for handler, cause in progress.triggers.copy()
         }
         # Another run's mark stays until this run has inherited it and recorded a result.
@@ -320,7 +345,8 @@ class StateRecorder:
             if self._is_alive(trigger.owner):
                 triggers.add(trigger)
             elif handlers := self._handlers.find(trigger, state):
-                triggers.update(self._handlers.trigger(key, trigger.cause) for key in handlers)
+                for key in handlers:
+                    triggers.add(self._handlers.trigger(key, trigger.cause, items=trigger.items))
             else:
                 warnings.append(
                     f"on_change task {trigger.name!r} was due on {state.target} but is no longer "

@@ -36,10 +36,19 @@ class Handlers:
             for cause in task.on_change:
                 self.by_cause.setdefault(cause, []).append(task.key)
 
-    def trigger(self, handler: str, cause: str, owner: str = "") -> Trigger:
+    def trigger(
+        self, handler: str, cause: str, owner: str = "", items: Collection[str] = ()
+    ) -> Trigger:
         """Build a trigger with enough detail to find its handler after a rename."""
-        name, definition = self._tasks[handler].name, self._definitions[handler]
-        return Trigger(handler=handler, name=name, definition=definition, cause=cause, owner=owner)
+        task = self._tasks[handler]
+        return Trigger(
+            handler=handler,
+            name=task.name,
+            definition=self._definitions[handler],
+            cause=cause,
+            owner=owner,
+            items=tuple(sorted(set(items))) if cause in task.reads else (),
+        )
 
     def find(self, trigger: Trigger, state: PlaybookState) -> list[str]:
         """Return the current keys of a stored trigger's handler, or none if it is gone.
