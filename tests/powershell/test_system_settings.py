@@ -49,13 +49,36 @@ async def test_timezone(bench, machine):
         ("service", {"name": "player", "execute": r"C:\player.exe"}, "SYSTEM"),
         ("group", {"name": "media"}, "SAM"),
         ("user", {"name": "guide"}, "SAM"),
+        ("registry", {"path": r"HKLM:\SOFTWARE\A", "values": {"B": 1}}, r"SOFTWARE\A"),
+        (
+            "environment",
+            {"name": "A", "value": "1"},
+            r"SYSTEM\CurrentControlSet\Control\Session Manager\Environment",
+        ),
+        ("automatic_logon", {"username": "kiosk"}, "SOFTWARE"),
+        ("power_plan", {"name": "Show"}, "SYSTEM"),
+        ("scheduled_task", {"name": "A", "execute": "a.exe"}, "SOFTWARE"),
     ],
 )
 async def test_change_is_flushed(bench, machine, module, params, hive):
     with machine.edit("registry") as registry:
-        registry[r"HKEY_LOCAL_MACHINE\SAM"] = {}
+        registry[r"HKEY_LOCAL_MACHINE\SAM"] = registry[r"HKEY_LOCAL_MACHINE\SOFTWARE"] = {}
     await bench.apply(module, **params)
     assert machine["flushed_keys"] == {rf"HKEY_LOCAL_MACHINE\{hive}": True}
+
+
+@pytest.mark.parametrize(
+    ("path", "flushed"),
+    [
+        (r"HKEY_LOCAL_MACHINE\SOFTWARE\A", [r"HKEY_LOCAL_MACHINE\SOFTWARE"]),
+        (r"HKEY_CURRENT_USER\Exhibit", ["HKEY_CURRENT_USER"]),
+        (r"HKEY_CLASSES_ROOT\.film", ["HKEY_CLASSES_ROOT", r"HKEY_LOCAL_MACHINE\SOFTWARE"]),
+    ],
+)
+async def test_removed_key_is_flushed_through_its_parent(bench, machine, path, flushed):
+    machine["registry"] |= {path: {}, r"HKEY_LOCAL_MACHINE\SOFTWARE": {}}
+    await bench.apply("registry", path=path, ensure="absent")
+    assert sorted(machine["flushed_keys"]) == flushed
 
 
 @pytest.mark.parametrize(("ports", "warnings"), [("", 1), ("any", 0), (22, 0)])

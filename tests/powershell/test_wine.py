@@ -11,6 +11,8 @@ async def test_registry_and_file_modules_converge(tmp_path):
     with wine_prefix(tmp_path / "prefix") as wine:
         async with wine.target() as target, module_bench(target, tmp_path) as bench:
             await bench.converge("registry", path=r"HKLM:\SOFTWARE\Exhibit", values=values)
+            for ensure in ("present", "absent"):  # flushed through the key, then through its root
+                await bench.converge("registry", path=r"HKCU:\Exhibit", ensure=ensure)
             await bench.converge("file", dest=path, content="key=hunter2")
             await bench.converge("directory", path=r"C:\Exhibit [1]\Cache")
             assert not (

@@ -61,7 +61,6 @@ class StandInKey {
         $this.Store($values)
     }
 
-    [void] Flush() { Edit-StandInState flushed_keys { $state[$this.Name] = $true } }
     [void] Close() {}
 
     hidden [string[]] Tree() {
@@ -71,6 +70,8 @@ class StandInKey {
     hidden [object] Load() { return ConvertTo-StandInTable (Get-StandInState registry)[$this.Name] }
     hidden [void] Store($Values) { Edit-StandInState registry { $state[$this.Name] = $Values } }
 }
+
+Update-TypeData -TypeName StandInKey -MemberType AliasProperty -MemberName Handle -Value Name -Force
 
 $global:StandInValueTypes = @{
     String = [string]; ExpandString = [string]; MultiString = [string[]]

@@ -13,6 +13,8 @@ class StandInWin32 {
 
     [void] NewProfile([string]$Sid, [string]$Name) { New-StandInProfile $Sid $Name }
 
+    [void] FlushKey([string]$Handle) { Edit-StandInState flushed_keys { $state[$Handle] = $true } }
+
     [string] GetSecret([string]$Name) { return "$((Get-StandInState lsa)[$Name])" }
 
     [void] SetSecret([string]$Name, [string]$Text) {

@@ -1,10 +1,11 @@
 # Store the logon password as an LSA secret, and then set or remove the Winlogon values.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
-# include: win32
+# include: flush
 
 if ($null -ne $Params.secret) {
     (Get-NativeApi).SetSecret('DefaultPassword', $Params.secret)
+    Save-MachineHive 'SECURITY'
 }
 $key = (Get-Item -LiteralPath 'Registry::HKEY_LOCAL_MACHINE').CreateSubKey($Params.key)
 foreach ($value in $Params.values) {
@@ -16,3 +17,4 @@ foreach ($value in $Params.values) {
     }
 }
 $key.Close()
+Save-MachineHive 'SOFTWARE'

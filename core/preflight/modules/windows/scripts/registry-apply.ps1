@@ -1,14 +1,20 @@
 # Create a registry key and set or remove its values, or remove the key.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 # include: user-hive
-# include: win32
 
 $writeKey = {
     param([string]$Hive, [string]$Path)
     $root = Get-Item -LiteralPath "Registry::$Hive"
     if ($Params.absent) {
         $root.DeleteSubKeyTree($Path, $false)
+        Save-RegistryKey $Hive ($Path -replace '(^|\\)[^\\]*$', '')
+        if ($Hive -eq 'HKEY_CLASSES_ROOT') {
+            # This root merges two hives, and the parent may be in the other one.
+            Save-MachineHive 'SOFTWARE'
+            Save-RegistryKey 'HKEY_CURRENT_USER' 'Software\Classes'
+        }
         return
     }
     $key = $root.CreateSubKey($Path)
@@ -25,12 +31,14 @@ $writeKey = {
         }
     }
     $key.Close()
+    Save-RegistryKey $Hive $Path
 }
 
 if ($Params.user) {
     Use-UserKey $Params.user $Params.key $writeKey {
         param([string]$Sid)
         (Get-NativeApi).NewProfile($Sid, ($Params.user -replace '^.*\\|@.*$', ''))
+        Save-MachineHive 'SOFTWARE'
     }
 }
 else {

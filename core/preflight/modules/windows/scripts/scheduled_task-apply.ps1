@@ -1,6 +1,7 @@
 # Register a scheduled task from its XML and optionally start it, or remove it.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: flush
 # include: tasks
 
 function Start-Task([object]$Folder) {
@@ -29,6 +30,7 @@ $service = New-Object -ComObject Schedule.Service
 $service.Connect()
 if ($Params.absent) {
     $service.GetFolder($Params.folder).DeleteTask($Params.name, 0)
+    Save-MachineHive 'SOFTWARE'
     return
 }
 $folder = Get-TaskFolder $service $Params.folder
@@ -38,6 +40,7 @@ if (-not $folder) {
 if ($Params.xml) {
     # 6: create or update
     $null = $folder.RegisterTask($Params.name, $Params.xml, 6, $null, $null, [int]$Params.logon_type)
+    Save-MachineHive 'SOFTWARE'
 }
 if ($Params.start) {
     Start-Task $folder

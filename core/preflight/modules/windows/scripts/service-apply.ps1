@@ -2,7 +2,6 @@
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: flush
-# include: win32
 
 function Find-Service {
     Get-Service -ErrorAction SilentlyContinue | Where-Object { $_.Name -eq $Params.name }

@@ -9,6 +9,7 @@ if ($Params.absent) {
         $userProfile = Get-CimInstance -ClassName Win32_UserProfile -Filter "SID = '$($user.SID.Value)'"
         if ($userProfile) {
             $userProfile | Remove-CimInstance
+            Save-MachineHive 'SOFTWARE'
         }
     }
     $user | Remove-LocalUser

@@ -1,14 +1,28 @@
-# Write a hive of HKEY_LOCAL_MACHINE to disk. Windows would delay that for several seconds.
+# Writing the registry to disk, which Windows would delay for several seconds.
+# include: win32
+
+# Flush the hive that contains a key. An empty path means the root itself.
+function Save-RegistryKey([string]$Root, [string]$Path) {
+    $key = Get-Item -LiteralPath "Registry::$Root"
+    if ($Path) {
+        try {
+            $key = $key.OpenSubKey($Path)
+        }
+        catch [Security.SecurityException] {
+            # An account that may only control one service, for example, cannot open every hive.
+            return
+        }
+    }
+    if ($null -ne $key) {
+        try {
+            (Get-NativeApi).FlushKey($key.Handle)
+        }
+        finally {
+            $key.Close()
+        }
+    }
+}
+
 function Save-MachineHive([string]$Name) {
-    try {
-        $hive = (Get-Item -LiteralPath 'Registry::HKEY_LOCAL_MACHINE').OpenSubKey($Name)
-    }
-    catch [Security.SecurityException] {
-        # An account that may only control one service, for example, cannot open every hive.
-        return
-    }
-    if ($null -ne $hive) {
-        $hive.Flush()
-        $hive.Close()
-    }
+    Save-RegistryKey 'HKEY_LOCAL_MACHINE' $Name
 }

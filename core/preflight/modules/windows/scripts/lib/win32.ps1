@@ -39,6 +39,7 @@ namespace Preflight
         static extern bool LogonUserW(string name, string domain, string password, int type, int provider, out IntPtr token);
         [DllImport("userenv.dll", CharSet = CharSet.Unicode)]
         static extern int CreateProfile(string sid, string name, StringBuilder path, int capacity);
+        [DllImport("advapi32.dll")] static extern int RegFlushKey(SafeHandle key);
 
         [DllImport("advapi32.dll")] static extern uint LsaOpenPolicy(IntPtr system, IntPtr[] attributes, uint access, out IntPtr policy);
         [DllImport("advapi32.dll")] static extern uint LsaRetrievePrivateData(IntPtr policy, LsaString name, out IntPtr data);
@@ -75,6 +76,13 @@ namespace Preflight
         {
             var path = new StringBuilder(260);
             Marshal.ThrowExceptionForHR(CreateProfile(sid, name, path, path.Capacity));
+        }
+
+        // RegistryKey.Flush does nothing unless a value was set through the same object, and ignores errors.
+        public void FlushKey(SafeHandle key)
+        {
+            int error = RegFlushKey(key);
+            if (error != 0) throw new Win32Exception(error);
         }
 
         // Return an LSA secret, or an empty string if there is none.
