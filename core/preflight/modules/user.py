@@ -168,7 +168,7 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def secret(self) -> tuple[str, str]:
         """The kind of password (``plain``, ``hash`` or empty) and its value."""
         if self.password_hash is not None:
-            return "hash", self.password_hash
+            return "hash", self.password_hash.rstrip("\r\n")
         # A secret read from a file often ends with a newline that an editor added.
         text = None if self.password is None else as_text(self.password).rstrip("\r\n")
         return ("", "") if text is None else ("plain", text)
@@ -230,7 +230,7 @@ class UserModule(StateModule[UserParams, Account]):
     ) -> list[str]:
         """Warn about params that the account tools accept, but that prevent every login."""
         found: list[str] = []
-        if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.password_hash):
+        if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.secret[1]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
             found.append(f"{problem}: use password for plain text")
         is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")

@@ -195,6 +195,7 @@ async def test_stores_a_hash_verbatim(bench: Workbench, names: TemporaryNames, m
     assert not (await bench.check("user", name=name, password="s3cret")).needs_change
     assert (await bench.check("user", name=name, password="s3cre")).needs_change
     assert (await bench.check("user", name=name, password_hash=hashed + "x")).needs_change
+    assert not (await bench.check("user", name=name, password_hash=hashed + "\r\n")).needs_change
 
 
 async def test_missing_group_fails_before_any_change(
@@ -258,6 +259,7 @@ async def test_never_removes_a_system_directory(bench: Workbench, names: Tempora
     [
         ({"password_hash": "open sesame"}, "is not a hash"),
         ({"shell": "/bin/no-such-shell"}, "cannot log in until the shell"),
+        ({"password_hash": "!\n", "shell": "/no/such/nologin"}, ""),
         ({"password_hash": "!", "shell": "/no/such/nologin"}, ""),
         ({"password": "$6$dollars!", "shell": "/bin/sh"}, ""),
     ],
