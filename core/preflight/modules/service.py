@@ -14,7 +14,8 @@
   anything is stopped.
 - A started service must still be running one second later. Otherwise the task fails, with the
   journal in its output.
-- `restarted` runs a `oneshot` unit, waits for its end, and fails if the unit fails.
+- `restarted` runs a `oneshot` unit, waits for its end, and fails if the unit fails. The task also
+  reports a change if systemd skips the unit because of a `Condition…=`; `Assert…=` makes it fail.
 - If a running unit's file or drop-ins have changed, systemd is reloaded and the task reports a
   change. A timer then uses its new schedule; a service keeps its old process until it is
   `restarted`.

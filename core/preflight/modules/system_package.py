@@ -125,7 +125,8 @@ class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     `absent` ones that were removed earlier. dnf always deletes unmodified configuration, and keeps
     the rest."""
     autoremove: bool = False
-    """Also removes the dependencies that nothing needs any more, except those listed in `packages`.
+    """Also removes the dependencies that nothing needs any more, except those in this task's
+    `packages`: that another task lists one does not protect it.
     With dnf, the next run removes what an upgrade has left unused."""
     lock_timeout: Duration = "5m"
     """How long to wait for another package manager's lock."""
@@ -145,6 +146,7 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     configured: set[str]  # the task's packages that have configuration files for purge to delete
     interrupted: bool  # dpkg was killed, and apt refuses to run
     broken: bool  # some package on the system is partly installed
+    held: set[str] = set()  # the task's packages that apt refuses to change
     upgrades: dict[str, Change] = {}  # only queried for ``latest`` and ``upgrade``
     plan: list[Change] = []  # all that the package manager would do; only if something is due
     refreshed: bool = False  # the plan used a newer index than the system has
@@ -198,6 +200,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             configured=configured,
             interrupted="interrupted" in values,
             broken="broken" in values,
+            held=set(re.findall(r"(?m)^package=h..\|.*\|(.*)$", result.text)),
         )
 
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
@@ -229,11 +232,17 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
     def warnings(
         self, params: SystemPackageParams, state: PackageState, _diff: Diff, _ctx: TaskContext
     ) -> list[str]:
-        others = _side_effects(state.plan, _requested(params, state))
-        names = [change.path for change in others if change.after is None]
-        if not names or params.autoremove or params.upgrade:
-            return []
-        return [f"this also removes {', '.join(names)}: list as absent what is meant to go"]
+        requested = _requested(params, state)
+        warnings = [
+            f"{change.path} is held, so apt will refuse this: run apt-mark unhold {change.path}"
+            for change in requested
+            if change.path in state.held
+        ]
+        others = _side_effects(state.plan, requested)
+        names = ", ".join(change.path for change in others if change.after is None)
+        if names and not (params.autoremove or params.upgrade):
+            warnings.append(f"this also removes {names}: list as absent what is meant to go")
+        return warnings
 
     def unmet(self, params: SystemPackageParams, state: PackageState) -> list[Change]:
         """Return the remaining differences. Only the task's own packages are verified."""

@@ -1,5 +1,7 @@
 """The diff of ``system_package`` equals what the real apt and dnf then do."""
 
+import subprocess
+
 import pytest
 
 from preflight.errors import ModuleError
@@ -56,6 +58,17 @@ async def test_upgrade_that_adds_and_replaces_packages(bench, archive):
     archive.publish("pfone", "2.0", Depends="pfnew")
     latest = [{"name": "pfone", "ensure": "latest"}]
     assert await apply_as_shown(bench, archive, packages=latest) == ["pfone", "pfold"]
+
+
+@pytest.mark.parametrize("archive", [DebArchive], indirect=True)
+async def test_check_warns_of_a_held_package(bench, archive):
+    archive.publish("pfone", "1.0")
+    await bench.apply("system_package", packages=["pfone"])
+    subprocess.run(["dpkg", "--set-selections"], input=b"pfone hold\n", check=True)
+    await bench.check("system_package", packages=[absent("pfone")])
+    assert any("apt-mark unhold pfone" in line for _, line in bench.lines)
+    with pytest.raises(ModuleError, match="Held packages"):
+        await bench.apply("system_package", packages=[absent("pfone")])
 
 
 async def test_autoremove_spares_listed_packages(bench, archive):
