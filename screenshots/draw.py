@@ -46,7 +46,7 @@ class Shot(NamedTuple):
 
 SHOTS: dict[str, Shot] = {
     "home": Shot("museum", (150, 40), ("down", "down"), published=True),
-    "home-wide": Shot("museum", (160, 45), ("s",)),
+    "home-wide": Shot("museum", (160, 45), ("s", "down", "down")),
     "home-actions": Shot("museum", SMALL, ("space", "down", "space", "m")),
     "home-pick": Shot("museum", SMALL, ("2", "t", "down", "space", "down", "down", "space")),
     "home-palette": Shot("museum", SMALL, ("colon", *"site"), published=True),

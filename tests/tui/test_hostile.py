@@ -126,7 +126,7 @@ def test_no_hostile_byte_reaches_a_real_terminal(tmp_path: Path) -> None:
     with on_pty(command, ROOT, (160, 60)) as terminal:
         terminal.sees("Targets", "host4")
         for key, shown in (
-            ("2", "2 Output"),
+            ("2", " Output "),
             ("3", "problem"),
             ("4", "agreed = both"),
             ("5", "not JSON"),

@@ -243,9 +243,9 @@ async def test_a_target_itself_can_be_chosen_left_of_its_first_task(console: Ope
 @pytest.mark.parametrize(
     ("size", "shown", "hidden"),
     [
-        ((80, 24), ["Targets × tasks", "web-002 · 05"], ["Plugins", "1 Run"]),
-        ((120, 36), ["Targets × tasks", "Tasks of web-002", "Plugins", "Output"], []),
-        ((200, 50), ["Targets × tasks", "Tasks of web-002", "Plugins", "Output"], []),
+        ((80, 24), ["Targets × tasks", "web-002 · 05", "1 Run"], ["─ Plugins"]),
+        ((120, 36), ["Targets × tasks", "Tasks of web-002", "─ Plugins", "─ Output"], []),
+        ((200, 50), ["Targets × tasks", "Tasks of web-002", "─ Plugins", "─ Output"], []),
         ((59, 24), ["27/48", "widen the terminal"], ["Targets"]),
         ((120, 12), ["27/48", "widen the terminal"], ["Targets"]),
     ],
@@ -525,6 +525,6 @@ async def test_ascii_mode_covers_textuals_own_widgets(console: Opener, letters: 
     async with console(scene_lines("running"), options=options, keys=("s",)) as ui:
         await ui.sees("| Targets: worst first")
         await ui.press("colon")
-        await ui.sees("Search for commands")
+        await ui.sees("A command, target")
         assert ui.text.isascii()
         assert "??" not in ui.text
