@@ -71,4 +71,4 @@ def test_finished_target_reports_an_unapproved_change() -> None:
     assert [problem.column for problem in find_problems(store)] == [0]
     assert matching_rows(store, "moved") == [0]
     assert not matching_rows(store, "failed")
-    assert not has_unfinished(store), "a retry would not do it either"
+    assert has_unfinished(store), "the retry command runs it again"
