@@ -52,6 +52,7 @@ _CAUSES = {
     Cause.INVALID: ("invalid", "cannot be loaded: {detail}"),
     Cause.DIED: ("died", "the run of {time} died"),
     Cause.MISSED: ("missed", "missed the apply of {time}"),
+    Cause.NO_LOGIN: ("no login", "the login of {time} failed: {detail}"),
     Cause.REFUSED: ("refused", "the run of {time} found that it cannot run here"),
     Cause.FAILED: ("failed", "failed or could not be checked in the run of {time}"),
     Cause.CANCELLED: ("cancelled", "cancelled during the apply of {time}"),

@@ -1,5 +1,6 @@
 """What ``status`` concludes from real runs and later edits."""
 
+import asyncio
 import json
 import os
 import shutil
@@ -11,6 +12,7 @@ import pytest
 from preflight.engine.assessment_process import assess_in_child
 from preflight.engine.past_runs import project_runs
 from preflight.engine.status import fleet_status, pending_changes
+from preflight.events.last_seen import LastSeenRecorder
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
 from tests.support.headless import PLUGINS, Command, run
@@ -117,6 +119,78 @@ def test_a_playbook_that_undoes_another_is_noticed(site):
     site.apply()
     site.run("apply", "other.yml")
     assert verdict(site) == (None, {"overwritten": ["page"]})
+
+
+NOTE = {"file": {"dest": "{{ here }}/d/note", "content": "x"}}
+MIRROR = {"sync": {"src": "films", "dest": "{{ here }}/d", "delete": True}}
+NO_FOLDER = {"directory": {"path": "{{ here }}/d/", "ensure": "absent"}}
+NEW_PAGE = {"file": {"dest": "page.j2", "content": "new"}}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("first", "later", "is_undone"),
+    [
+        (NOTE, NO_FOLDER, True),
+        (NOTE, MIRROR, True),
+        (MIRROR, NOTE, True),
+        (NO_FOLDER, NOTE, True),
+        (sh("mkdir d; touch d/made", creates="{{ here }}/d/made"), NO_FOLDER, True),
+        ({"file": {"dest": "copy", "remote_src": "page.j2"}}, NEW_PAGE, True),
+        ({"directory": {"path": "{{ here }}/d"}}, NOTE, False),
+        (NOTE, {"file": {"dest": "{{ here }}/d/other", "content": "x"}}, False),
+        (MIRROR, NEW_PAGE, False),
+    ],
+)
+def test_a_change_to_a_related_path_is_noticed(site, first, later, is_undone):
+    (site.folder / "films").mkdir()
+    site.write("films/day", "")
+    variables = {"here": str(site.folder)}
+    site.playbook({"name": "First", **first}, vars=variables)
+    site.write("other.yml", json.dumps({"vars": variables, "tasks": [later]}))
+    site.apply()
+    site.run("apply", "other.yml")
+    assert verdict(site) == ((None, {"overwritten": ["first"]}) if is_undone else (0, {}))
+    site.run("check", "site.yml", "--exit-code", code=4 if is_undone else 0)
+
+
+@pytest.mark.parametrize(
+    ("reader", "condition", "is_stale"),
+    [
+        ({"stat": {"path": "{{ here }}/d/note"}}, "seen.exists", True),
+        ({"stat": {"path": "elsewhere"}}, "seen.exists", False),
+        ({"read_only": True, **sh("cat d/note || true")}, "seen.stdout", True),
+    ],
+)
+def test_a_result_from_before_a_change_needs_a_check(site, reader, condition, is_stale):
+    later = {"name": "Later", "when": condition, "file": {"dest": "x", "content": ""}}
+    site.playbook({"register": "seen", **reader}, later, NOTE, vars={"here": str(site.folder)})
+    site.apply()
+    assert verdict(site) == ((None, {"unverified": ["later"]}) if is_stale else (0, {}))
+
+
+def test_the_order_of_a_map_counts(site):
+    site.write("page.j2", "{% for key in vars.b %}{{ key }}{% endfor %}")
+    site.playbook(PAGE, vars={"b": {"x": 1, "y": 1}})
+    site.apply()
+    site.playbook(PAGE, vars={"b": {"y": 1, "x": 1}})
+    assert verdict(site) == (None, {"variables": ["page"]})
+
+
+@pytest.mark.parametrize("targets", [" [here] # not there", "\r\n\r\n- 'here'"])
+def test_a_new_playbook_with_a_syntax_error_concerns_its_targets(site, targets):
+    site.targets("here", "there")
+    site.write("new.yml", f"targets:{targets}\ntasks: [{{")
+    assert (verdict(site), verdict(site, "there")) == ((None, {"invalid": []}), (None, {}))
+
+
+async def test_a_target_that_refuses_the_login_is_not_in_order(site):
+    await asyncio.to_thread(site.apply)
+    recorder = LastSeenRecorder(site.folder)
+    recorder.record_failure("here", "the host key has changed", login_failed=True)
+    recorder.save()
+    output = await asyncio.to_thread(site.run, "status", "--exit-code", code=1)
+    assert "the host key has changed" in output
 
 
 @pytest.mark.slow

@@ -14,6 +14,7 @@ from preflight.engine.evidence import (
     Attempt,
     Evidence,
     Ledger,
+    Write,
     keys_checksum,
     legacy_identity,
     with_plugin,
@@ -31,7 +32,7 @@ from preflight.modules import BUILTINS
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import Project, select
-from preflight.project.playbook.discovery import find_playbooks
+from preflight.project.playbook.discovery import find_playbooks, guess_targets
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
@@ -100,6 +101,7 @@ class _Finding(NamedTuple):
     evidence: Evidence | None = None
     is_pending: bool = False
     gap: Gap | None = None
+    later_writes: Sequence[Write] = ()  # which may have changed its registered result
 
 
 async def assess(
@@ -136,6 +138,9 @@ async def assess(
                 await assessor.add(playbook)
             elif playbook is not None:
                 assessor.add_problem(name, playbook.problem)
+        if status.contact == "no_login":
+            sighting = status.sighting
+            assessor.add_gap(Gap(Cause.NO_LOGIN, at=sighting.checked_at, detail=sighting.error))
         if cause := status.history.restart_cause:
             assessor.add_gap(Gap(Cause.RESTART, at=status.history.restart_at, detail=cause))
         assessments[target] = assessor.result()
@@ -155,10 +160,11 @@ def _load(
     if prepared is not None and not problems:
         return _Playbook(name, prepared, digests)
     files = prepared.playbook.files if prepared is not None else []
-    if not files or not files[-1].targets:
+    selectors = files[-1].targets if files else guess_targets(path)
+    if not selectors:
         return _Broken(problems[0])
     named: set[str] = set()
-    for selector in files[-1].targets:
+    for selector in selectors:
         with suppress(ConfigError):
             named.update(host.name for host in select(project, [selector], allow_empty=True))
     return _Broken(problems[0], named)
@@ -244,6 +250,8 @@ class _Assessor:
                 finding = finding._replace(is_pending=True)
             elif finding.gap is None and not finding.is_pending:
                 finding = self._doubt(playbook, inputs, finding, findings)
+            if task.register and (task.read_only or task.module == "stat"):
+                finding = finding._replace(later_writes=self._later(playbook, inputs, finding))
             findings[task.key] = finding
             self._report(playbook.name, inputs, finding, self._explain(finding, attempt))
         dated = [found.evidence for found in findings.values() if found.evidence is not None]
@@ -305,15 +313,30 @@ class _Assessor:
         for source in (earlier[key].evidence for key in task.reads if key in earlier):
             if source is not None and (source.was_applied or source.run_id != entry.run_id):
                 return finding._replace(gap=_gap(Cause.UNVERIFIED, entry))
+        writes = (
+            write for key in task.reads if key in earlier for write in earlier[key].later_writes
+        )
+        if any((write.run_id, write.name) != (entry.run_id, entry.name) for write in writes):
+            return finding._replace(gap=_gap(Cause.UNVERIFIED, entry))
         if entry.was_applied and _always_changes(inputs):
             return finding._replace(is_pending=True)
         if entry.step < self._last_write and not entry.is_disabled:
-            for claim, value in playbook.bases.claims(inputs, entry.basis).items():
+            watched = playbook.bases.watched(inputs) if task.module != "stat" else ()
+            claims = playbook.bases.claims(inputs, entry.basis) | dict.fromkeys(watched)
+            for claim, value in claims.items():
                 write = self._ledger.writes.get(claim)
                 if write is not None and write.step > entry.step and write.value != value:
                     gap = Gap(Cause.OVERWRITTEN, "", {}, write.at, write.run_id, write.name)
                     return finding._replace(gap=gap)
         return finding
+
+    def _later(self, playbook: _Playbook, inputs: TaskInputs, finding: _Finding) -> list[Write]:
+        """Return the writes since a task read the target. A command may have read anything."""
+        entry, writes = finding.evidence, self._ledger.writes
+        if entry is None or entry.is_disabled or entry.step > self._last_write:
+            return []
+        keys = playbook.bases.watched(inputs) if inputs.spec.module == "stat" else writes
+        return [writes[key] for key in keys if key in writes and writes[key].step > entry.step]
 
     def _explain(self, finding: _Finding, attempt: Attempt | None) -> Gap | None:
         """Return a task's gap, or the interrupted run that would have closed it."""

@@ -13,6 +13,7 @@ class Cause(StrEnum):
     INVALID = "invalid"  # the playbook or its state cannot be loaded
     DIED = "died"
     MISSED = "missed"  # an apply did not reach the target
+    NO_LOGIN = "no_login"
     REFUSED = "refused"
     FAILED = "failed"
     CANCELLED = "cancelled"

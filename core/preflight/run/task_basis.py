@@ -18,9 +18,10 @@ from preflight.errors import PreflightError
 from preflight.events.types import Basis
 from preflight.interfaces.sources import folder_snapshot, hash_in_thread, hash_source
 from preflight.project.inventory.hosts import Host
-from preflight.project.nested import texts_in
+from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
+from preflight.run.path_claims import marks_left, marks_watched
 from preflight.run.state.digests import Digests, significant_fields
 from preflight.run.task_inputs import TaskInputs
 
@@ -68,19 +69,37 @@ class BasisDigests:
         )
 
     def claims(self, inputs: TaskInputs, basis: Basis) -> dict[str, str]:
-        """Map each aspect of an object that a task sets to its value, both as digests."""
+        """Map each aspect of an object that a task sets to its value, both as digests.
+
+        The marks that it leaves on paths are included, with an empty value.
+        """
         found: dict[str, str] = {}
         if (claims := inputs.module.claims) is None:
             return found
         digest = self._digests.of_value
+        marks = set[object]()
         with suppress(PreflightError):
             for _, args, _ in islice(inputs.items(inputs.spec.params, inputs.scope), _MAX_ITEMS):
-                for claim in claims(args):
+                made = list(claims(args))
+                marks.update(marks_left(made))
+                for claim in made:
                     is_read = claim.aspect == "content" and basis.files
                     value = [claim.value, is_read and [basis.sources, basis.variables]]
                     if not claim.partial:
                         found[digest([claim.subject, claim.aspect])] = digest(value)
-        return found
+        return found | dict.fromkeys(sorted(map(digest, marks)), "")
+
+    def watched(self, inputs: TaskInputs) -> list[str]:
+        """Return the digests of the marks after which a task may no longer be in order."""
+        marks, claims = set[object](), inputs.module.claims
+        if inputs.module.executable is not None:
+            return []
+        with suppress(PreflightError):
+            for _, args, _ in islice(inputs.items(inputs.spec.params, inputs.scope), _MAX_ITEMS):
+                marks.update(
+                    marks_watched(inputs.spec.module, args, claims(args) if claims else ())
+                )
+        return sorted(map(self._digests.of_value, marks))
 
     def _definition(self, inputs: TaskInputs) -> tuple[str, list[Text]]:
         spec, config = inputs.spec, inputs.module.config
@@ -105,6 +124,8 @@ class BasisDigests:
             used = variables
         source = "\n".join([*(text.text for text in texts), *texts_in(used)])
         values: dict[str, object] = {"vars": used}
+        if order := [keys for _, value in sorted(used.items()) for keys in _key_orders(value)]:
+            values["order"] = order  # a digest ignores it, but a template may not
         if _TARGET.search(source):
             values["groups"] = host.groups
         if "facts" in source:
@@ -124,6 +145,14 @@ class BasisDigests:
         if os.path.isdir(path):  # noqa: ASYNC240  # one stat
             return await hash_in_thread(folder_snapshot, path, self._digests.folders)
         return await hash_source(path)
+
+
+def _key_orders(value: object) -> Iterator[list[str]]:
+    entries = as_dict(value)
+    if len(entries) > 1:
+        yield list(map(str, entries))
+    for member in (*entries.values(), *as_list(value)):
+        yield from _key_orders(member)
 
 
 def _templates(inputs: TaskInputs, files: Mapping[str, Sequence[str]]) -> Iterator[Text]:

@@ -6,13 +6,14 @@ import os
 import re
 from pathlib import Path
 
-from preflight.project.parsing.text_file import strip_bom
+from preflight.project.parsing.text_file import decode, read_limited, strip_bom
 from preflight.project.root import CONFIG_NAME
 
 _MAX_DEPTH = 3
 _HEAD_BYTES = 256 * 1024
 _SKIPPED_FOLDERS = ("actions", "group_vars", "host_vars", "node_modules", "venv")
 _PLAYBOOK_KEY = re.compile(rb"""(^|[\r\n]|[{,]\s*)["']?(tasks|import)["']?\s*:""")
+_TARGETS = re.compile(r"^targets *:(.*(?:\n(?:[ \t#-].*|$))*)", re.MULTILINE)
 
 
 def find_playbooks(project: Path) -> list[Path]:
@@ -37,6 +38,16 @@ def find_playbooks(project: Path) -> list[Path]:
         paths = (folder / name for name in sorted(files) if name.endswith((".yml", ".yaml")))
         playbooks += filter(_is_playbook, paths)
     return playbooks
+
+
+def guess_targets(path: Path) -> list[str]:
+    """Return the names after ``targets:`` in a playbook that cannot be parsed."""
+    try:
+        found = _TARGETS.search("\n".join(decode(read_limited(path)).splitlines()))
+    except (OSError, ValueError):
+        return []
+    names = re.findall(r"""[^\s,\[\]'"]+""", re.sub(r"#.*", "", found[1])) if found else []
+    return [name for name in names if name != "-"]
 
 
 def _is_playbook(path: Path) -> bool:
