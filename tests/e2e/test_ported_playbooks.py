@@ -28,6 +28,9 @@ SUSPECT = {
     f"{SAY}, for_each: ['{{{{ films }}}}', c]": "a list inside for_each is one item",
     "file: {dest: /b, src: a.j2}": "write content_template",
     "cron: {variable: PATH, value: '/opt:$PATH'}": "cron does not expand $PATH",
+    "cron: {name: a, schedule: '@daily', job: root reboot, file: a}": "begins with an account",
+    "stat: {path: /srv/*.mp4}": "not a wildcard",
+    f"{SAY}, when: target.groups == 'lobby'": "write 'lobby' in target.groups",
 }
 FINE = [
     f"{SAY}, when: [true, 'yes', n == 2 or n == 3, st.stat.exists, run is defined, films]",
@@ -36,6 +39,9 @@ FINE = [
     "debug: {msg: inventory_hostname}",
     "file: {dest: /a.j2, src: a.j2}",
     "cron: {variable: PATH, value: /opt}",
+    "cron: {variable: DISPLAY, value: ':0'}",
+    "cron: {name: DISPLAY, schedule: '@daily', job: rootcheck now}",
+    "stat: {path: '/srv/{{ n * 2 }}'}",
 ]
 
 
@@ -126,3 +132,47 @@ def test_misread_names_draw_a_warning(tmp_path):
 def test_empty_assertion_is_called_empty(tmp_path):
     site_with(tmp_path, ["assert: {that: ''}"])
     assert "is empty: write an expression" in preflight(tmp_path, "validate", "site.yml").err
+
+
+def test_one_cron_variable_with_two_values_draws_a_warning(tmp_path):
+    site = site_with(tmp_path, [f"cron: {{variable: A, value: {value}}}" for value in "ab"])
+    assert "both set the 'value' of A" in site.run("validate", "site.yml")
+
+
+def test_range_up_to_sunday_is_explained(tmp_path):
+    site_with(tmp_path, ["cron: {name: a, schedule: 0 8 * * sat-sun, job: a}"])
+    assert "as in 6-7" in preflight(tmp_path, "validate", "site.yml").err
+
+
+def test_two_variables_in_one_flag_draw_a_warning(tmp_path):
+    flags = ("-e", "a=1 b=2", "-e", "c=x y", "-e", "d=--size=1 --mode=2")
+    output = site_with(tmp_path, []).run("validate", "site.yml", *flags)
+    assert "-e a=… sets only one variable" in output
+    assert output.count("sets only one") == 1
+
+
+def test_unread_group_vars_draw_a_warning(tmp_path):
+    site = site_with(tmp_path, [])
+    site.write("group_vars/all.yml", "page: map")
+    for config in ("{}", "inventory: {hosts: [{name: a, transport: local}]}"):
+        site.write("preflight.yml", config)
+        assert "are not read: add it to vars_dir" in site.run("validate", "site.yml")
+
+
+@pytest.mark.parametrize(
+    ("own", "later", "warns"),
+    [
+        ("{}", "tasks: [{debug: {var: page}}]", True),
+        ("{page: b}", "tasks: [{debug: {var: page}}]", False),
+        ("{}", "tasks: [{debug: {msg: overrides only}}]", False),
+        ("{}", "targets: two\ntasks: [{debug: {var: page}}]", False),
+    ],
+)
+def test_imports_that_share_a_variable_draw_a_warning(tmp_path, own, later, warns):
+    site = Site(tmp_path)
+    hosts = "[{name: one, transport: local}, {name: two, transport: local}]"
+    site.write("preflight.yml", f"inventory: {{hosts: {hosts}}}")
+    site.write("a.yml", "targets: one\nvars: {page: a}\ntasks: [{debug: {msg: '{{ page }}'}}]")
+    site.write("b.yml", f"vars: {{page: b}}\n{later}")
+    site.write("site.yml", f"import: [a.yml, b.yml]\nvars: {own}")
+    assert ("vars.page: the value in b.yml wins" in site.run("validate", "site.yml")) == warns

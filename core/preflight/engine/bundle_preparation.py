@@ -16,7 +16,7 @@ from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError
 from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.planner import TargetPlan
-from preflight.plan.retry import plan_retry
+from preflight.plan.retry import outdated_readings, plan_retry
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import select
 from preflight.project.playbook.model import Playbook
@@ -68,16 +68,16 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
     as_staged = Request(playbook=request.playbook)
     (staged,), _ = plan_request(as_staged, bundle.playbook, bundle.project, hosts, discovery)
     folders = BundledFolders.of(bundle, staged, source_params(staged.modules, discovery.names))
-    if request.retry is not None:
-        plans = plan_retry(plans, request.retry)
+    remaining = plans if request.retry is None else plan_retry(plans, request.retry)
     return Prepared(
         # The request is saved beside the record, so it must not contain a key.
         request=replace(request, identity="") if is_key(request.identity) else request,
         project=bundle.project,
         playbook=bundle.playbook,
         discovery=discovery,
-        plans=plans,
-        vault=_open_vault(request, bundle, plans, ask, interactive),
+        plans=remaining,
+        retry_warnings=[] if request.dry_run else outdated_readings(plans, remaining),
+        vault=_open_vault(request, bundle, remaining, ask, interactive),
         unpacked=bundle.content,
         verify_folder=folders.verify,
         reboot_journal=bundle.project.folder / f"reboots-{bundle.digest[:16]}.json",

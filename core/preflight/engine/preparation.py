@@ -16,7 +16,7 @@ from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.plan.planner import TargetPlan, plan
-from preflight.plan.retry import keep_run_targets, plan_retry
+from preflight.plan.retry import keep_run_targets, outdated_readings, plan_retry
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -40,7 +40,13 @@ from preflight.validation.lint import lint_playbook
 from preflight.validation.reserved_names import misspelt_inventory_names, shadowed_vars
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
-from preflight.validation.variables import guarded_ansible_vars, hidden_vars, misspelt_vars
+from preflight.validation.variables import (
+    guarded_ansible_vars,
+    hidden_vars,
+    joined_overrides,
+    misspelt_vars,
+    overridden_import_vars,
+)
 
 T = TypeVar("T")
 
@@ -91,6 +97,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True):
         """Return the warnings about the project and playbook. They do not prevent a run."""
         warnings = misspelt_vars(self.playbook, self.project, self.plans, _overrides(self.request))
         warnings += hidden_vars(self.playbook, self.project, self.plans, _overrides(self.request))
+        warnings += overridden_import_vars(self.playbook, self.plans)
+        warnings += joined_overrides(self.request.overrides)
         warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += shadowed_vars(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
@@ -185,7 +193,10 @@ def try_prepare(
     if retry is not None and not problems:
         selected = {plan.host.name for plan in plans}
         narrowed = attempt(lambda: keep_run_targets(plan_retry(plans, retry), selected, retry))
-        plans, retry_warnings = narrowed or ([], [])
+        remaining, retry_warnings = narrowed or ([], [])
+        if not request.dry_run:
+            retry_warnings += outdated_readings(plans, remaining)
+        plans = remaining
     if project is None:
         return None, problems
     vault = Vault(

@@ -41,7 +41,7 @@ because an account other than root can write to it.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -52,7 +52,7 @@ from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
+from preflight.modules.support.claims import Claim, claims_on
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
@@ -199,7 +199,8 @@ def _check_schedule(schedule: str) -> None:
     for part, (label, valid, names) in zip(parts, _TIME_FIELDS, strict=True):
         if not all(_is_time_range(item, valid, names) for item in part.lower().split(",")):
             forms = f"*, {valid[0]} to {valid[-1]}, a rising range, or a step such as */2"
-            raise invalid(f"schedule: the {label} {part!r} must be {forms}")
+            hint = "; end a range with Sunday as in 6-7" if "-sun" in part.lower() else ""
+            raise invalid(f"schedule: the {label} {part!r} must be {forms}{hint}")
 
 
 def _is_time_range(text: str, valid: range, names: tuple[str, ...]) -> bool:
@@ -350,6 +351,13 @@ def _lint(task: TaskSpec) -> Iterator[str]:
     name = str(task.params.get("variable"))
     if re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
         yield f"cron does not expand ${name}, so the old value is lost: write the whole value"
+    if re.match(r"root\s", str(task.params.get("job"))):
+        yield "job begins with an account, which would run as a command: set it in 'user'"
+
+
+def _claims(args: Args) -> Iterable[Claim]:
+    identity = "variable" if args.get("variable") else "name"
+    return claims_on(f"cron {identity}", f"{identity} user file", "schedule job value")(args)
 
 
 BUILTIN = Builtin(
@@ -359,7 +367,7 @@ BUILTIN = Builtin(
     bind_cron,
     category="system",
     lint=_lint,
-    claims=claims_on("cron", "name user file", "schedule job variable value"),
+    claims=_claims,
     ansible={
         "cron": "{name: films, schedule: 30 3 * * *, job: fetch-films}",
         "cronvar": "{variable: MAILTO, value: root}",

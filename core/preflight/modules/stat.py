@@ -30,6 +30,8 @@ the account cannot enter. Each field is also available below `stat`, as in `lice
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
 from typing import Literal, Protocol
 
 import msgspec
@@ -40,6 +42,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.params import Path_, bind, quote_path, refuse_windows_path
 from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.project.playbook.model import TaskSpec
 
 _INSPECT = r"""
 [ ! -L "$path" ] || echo link=true
@@ -130,11 +133,17 @@ class StatModule:
         return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)
 
 
+def _lint(task: TaskSpec) -> Iterator[str]:
+    if "*" in re.sub(r"\{\{.*?\}\}", "", str(task.params.get("path"))):
+        yield "* in path is not a wildcard: to match names, use a command with read_only"
+
+
 BUILTIN = Builtin(
     StatParams,
     StatModule(),
     Requirements(runtimes=EVERYWHERE),
     category="checks",
+    lint=_lint,
     ansible={"stat": "{path: /etc/motd, checksum: true}"},
     param_hints={
         "get_checksum checksum_algorithm": "write `checksum: true` for the SHA-256",

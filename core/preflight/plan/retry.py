@@ -89,6 +89,40 @@ def keep_run_targets(
     return plans, warnings
 
 
+def outdated_readings(
+    plans: Sequence[TargetPlan], remaining: Sequence[TargetPlan]
+) -> list[Problem]:
+    """Warn about tasks that read a repeated ``stat`` or command, after the run's own changes.
+
+    ``plans`` are the whole plans, and ``remaining`` what :func:`plan_retry` has left of them.
+    """
+    all_tasks = {plan.host.name: plan.tasks for plan in plans}
+    readers: dict[str, TaskSpec] = {}
+    targets: dict[tuple[str, str], list[str]] = {}
+    for plan in remaining:
+        statuses, keys = plan.earlier_statuses, {task.key for task in plan.tasks}
+        outdated: dict[str, str] = {}
+        has_changed = False
+        for task in reversed(all_tasks[plan.host.name]):
+            status = statuses.get(task.key)
+            if task.read_only:
+                if has_changed and status and task.key in keys:
+                    outdated[task.key] = task.name
+            elif task.key in plan.unfinished or status in ("changed", "partly_changed", "ignored"):
+                has_changed = True
+        for task in plan.tasks:
+            for key in sorted(outdated.keys() & task.reads.keys()):
+                readers[task.key] = task
+                targets.setdefault((task.key, outdated[key]), []).append(plan.host.name)
+    return [
+        readers[key].problem(
+            f"{source!r} runs again on {_format_names(names)} and sees the changes made since, "
+            "so this task may be skipped or act differently: check that its work is done"
+        )
+        for (key, source), names in targets.items()
+    ]
+
+
 def _all_tasks(plans: Sequence[TargetPlan]) -> list[TaskSpec]:
     lists = {id(plan.tasks): plan.tasks for plan in plans}  # most targets share one
     return list({task.key: task for tasks in lists.values() for task in tasks}.values())

@@ -31,6 +31,10 @@ def always_true(
                 yield f"{number} alone is always true: compare it, as in x in [1, {number}]"
             case nodes.Tuple(items=[_, *_]) | nodes.List(items=[_, *_]):
                 yield "a list inside a condition is always true: join its parts with 'and'"
+            case nodes.Compare(
+                ops=[nodes.Operand(op="eq" | "ne", expr=nodes.Const(value=str(name)))]
+            ) if lookup_path(node.expr) == ("target", "groups"):
+                yield f"target.groups is a list, never a name: write {name!r} in target.groups"
             case nodes.Test(name="defined" | "undefined"):
                 yield from _defined_flag(lookup_path(node.node), results)
             case _:

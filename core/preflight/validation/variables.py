@@ -6,6 +6,8 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import combinations
+from pathlib import Path
 from typing import cast
 
 from preflight.errors import Problem
@@ -212,6 +214,40 @@ def misspelt_vars(
         for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
         if (hint := did_you_mean(name, defined))
     ]
+
+
+def joined_overrides(overrides: Sequence[str]) -> Iterator[Problem]:
+    """Warn about ``-e 'a=1 b=2'``, which sets two variables in Ansible."""
+    for text in overrides:
+        if match := re.fullmatch(r"([\w.]+)=[^\s=]*(?: +[A-Za-z_]\w*=\S*)+", text):
+            yield Problem(f"-e {match[1]}=… sets only one variable: give each its own -e")
+
+
+def overridden_import_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+    """Warn where two imports each set and use a variable, and the later value reaches both."""
+    imports = [file for file in playbook.files[:-1] if file.vars]
+    if len(imports) < 2:
+        return
+    from_importers: dict[Path, set[str]] = {}
+    by_path = {file.path: file for file in playbook.files}
+    for file in reversed(playbook.files):
+        from_importers[file.path] = {
+            name for path in file.importers for name in (*by_path[path].vars, *from_importers[path])
+        }
+    texts, reported = TaskTexts(playbook), set[tuple[Path, str]]()
+    for plan in {id(plan.tasks): plan for plan in plans}.values():
+        words: dict[Path, set[str]] = {}
+        for task in plan.tasks:
+            words.setdefault(task.playbook_file, set()).update(re.findall(r"\w+", texts.of(task)))
+        for first, later in combinations([file for file in imports if file.path in words], 2):
+            shared = first.vars.keys() & later.vars.keys() & words[first.path] & words[later.path]
+            for name in sorted(shared - from_importers[first.path]):
+                is_lost = first.vars[name] != later.vars[name] == plan.vars.get(name)
+                if is_lost and (first.path, name) not in reported:
+                    reported.add((first.path, name))
+                    message = f"vars.{name}: the value in {later.path.name} wins here too"
+                    hint = "rename one, or set it in the importing playbook"
+                    yield Problem(f"{message}: {hint}", file=str(first.path))
 
 
 def hidden_vars(

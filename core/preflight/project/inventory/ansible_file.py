@@ -221,6 +221,10 @@ def _read_host_line(line: str, group: str, inventory: AnsibleInventory, locate: 
     variables = Layer("")
     for word in words:
         variables.set(*_assignment(word, strip=False), locate)
+    if words and f"{words[-1]}#" in line:
+        name = words[-1].partition("=")[0]
+        message = f"the # in the value of {name} starts a comment: put the value in quotes"
+        inventory.warnings.append(locate(message))
     inventory.add_hosts(pattern, group, variables, locate)
 
 

@@ -200,16 +200,15 @@ class _Assembly:
                 self._problems.append(self._locate("vars_dir")(message))
             elif not has_files(folder):  # Git does not keep empty folders
                 self._warnings.append(self._locate("vars_dir")(message))
-        if self._ansible is not None and self._hosts_file is not None:
-            read = set(map(os.path.realpath, folders))
-            for folder in dict.fromkeys([self._hosts_file.parent, self._folder]):
-                if has_files(folder) and os.path.realpath(folder) not in read:
-                    is_inside = folder.is_relative_to(self._folder)
-                    name = (folder.relative_to(self._folder) if is_inside else folder).as_posix()
-                    message = (
-                        f"group_vars and host_vars in {name!r} are not read: add it to vars_dir"
-                    )
-                    self._warnings.append(self._locate("hosts_file")(message))
+        read = set(map(os.path.realpath, folders))
+        beside_hosts = [self._hosts_file.parent] if self._ansible and self._hosts_file else []
+        locate = self._locate("hosts_file") if self._hosts_file else self._locate()
+        for folder in dict.fromkeys([*beside_hosts, self._folder]):
+            if has_files(folder) and os.path.realpath(folder) not in read:
+                is_inside = folder.is_relative_to(self._folder)
+                name = (folder.relative_to(self._folder) if is_inside else folder).as_posix()
+                message = f"group_vars and host_vars in {name!r} are not read: add it to vars_dir"
+                self._warnings.append(locate(message))
         return folders
 
     def _ansible_entries(

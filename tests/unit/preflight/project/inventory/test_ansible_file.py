@@ -179,3 +179,10 @@ def test_unquoted_time_draws_a_warning(tmp_path: Path) -> None:
     text = "all:\n  hosts:\n    pc: {closes: 22:30}\n"
     found = warnings(load(tmp_path, text, extra="  vars_dir: .\n"))
     assert [warning.partition(" are")[0] for warning in found] == ["3: digits with colons"] * 2
+
+
+def test_a_value_that_is_cut_off_at_a_hash_causes_a_warning(tmp_path: Path) -> None:
+    project = load(tmp_path, "a url=http://x/#/home n=1\nb url='http://x/#/home' n=1 # fine\n")
+    assert warnings(project) == [
+        "1: the # in the value of url starts a comment: put the value in quotes"
+    ]
