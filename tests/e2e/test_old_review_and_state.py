@@ -1,16 +1,18 @@
 """A review and a state written by commit cc43ba4 still work.
 
 seen.json comes from ``check --save``, and state.json from ``apply --skip-tags late`` with KEY.
-The review of version 2 comes from ``check --save`` of commit d2946b7.
+The reviews of version 2 come from ``check --save`` of commit d2946b7.
 """
 
 import json
+import os
 import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.support.site import Site
+from tests.support.stub_programs import first_on_path, write_program
 
 KEY = "a fixed key for this test only.."
 PIN = "--secret-var", "pin=@pin.txt"
@@ -46,6 +48,24 @@ def test_review_of_version_2_applies_and_refuses_other_changes(tmp_path, edited)
     output = site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
     assert "cannot bind conditions or the login" in output
     assert ("not-as-reviewed" if edited else "12 changed") in output
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="needs root")
+@pytest.mark.parametrize("edited", [False, True])
+def test_review_of_version_2_creates_key_files(tmp_path, monkeypatch, edited):
+    shutil.copytree(Path(__file__).with_name("key_review_d2946b7"), tmp_path, dirs_exist_ok=True)
+    site = Site(tmp_path)
+    # The review holds the path of each home, so that must be the same in every test folder.
+    write_program(tmp_path / "bin/getent", 'echo "$2:x:1:1::/proc/self/cwd/$2:/bin/sh"')
+    first_on_path(tmp_path / "bin", monkeypatch)
+    (tmp_path / "nobody").mkdir()
+    (tmp_path / "daemon").mkdir()
+    if edited:
+        site.write("nobody/.ssh/authorized_keys", "# mine\n")
+    site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
+    anna, bo = site.read("anna.pub"), site.read("bo.pub")
+    assert site.read("nobody/.ssh/authorized_keys") == ("# mine\n" if edited else anna)
+    assert site.read("daemon/.ssh/authorized_keys") == anna + bo
 
 
 def test_old_state_is_compared_and_its_due_handler_runs(site):

@@ -55,6 +55,9 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
 
     ``implied`` lists what the changes bring with them and what earlier tasks can alter, such as the
     dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
+
+    If ``essential`` is set, a review binds it instead of ``changes`` and ``message``. It leaves out
+    what the other changes need and an earlier task may provide, such as the folder of a new file.
     """
 
     needs_change: bool
@@ -65,6 +68,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     reusable: bool = False
     redacted: list[Change] | None = None
     implied: list[Change] = []
+    essential: list[Change] | None = None
     needs_restart: bool | None = None
 
 

@@ -236,9 +236,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if changes:
             expect_writable(state.path, state.file)
         # An earlier task may create the folder or the file, which must not void a review.
-        implied = [change for change in state.access if state.home and change.before is None]
-        access = [change for change in state.access if change not in implied]
-        return Diff(changes=[*changes, *access], implied=implied)
+        repairs = [change for change in state.access if not state.home or change.before is not None]
+        return Diff(changes=[*changes, *state.access], essential=[*changes, *repairs])
 
     async def change(
         self, params: AuthorizedKeyParams, state: KeyFile, _diff: Diff, ctx: TaskContext, /

@@ -78,6 +78,7 @@ class TaskReview:
         self._source_digests: dict[str, str] = {}
         self._plugin_sources: set[str] = set()
         self._diffs: dict[int, str] = {}
+        self._whole_diffs: dict[int, str] = {}  # what older reviews bind
         self._unchecked: set[int] = set()
         self._version_1_args: dict[int, object] = {}
         self._shown: dict[int, dict[tuple[str, str], str]] = {}  # see _summarize
@@ -90,7 +91,9 @@ class TaskReview:
         if not self._input_digests:
             return ""
         key = self._keys[0] if self._needs_key and self._keys else b""
-        return str(self._fingerprint(key, sum(1 << index for index in self._unchecked)))
+        unchecked = sum(1 << index for index in self._unchecked)
+        diff = _diff_digest(key, self._diffs, unchecked)
+        return str(Fingerprint(_key_id(key), _hmac(key, self._input_digests), diff, unchecked))
 
     async def bind(self, ctx: TaskContext) -> None:
         """Hash everything on the controller that decides the task's effect.
@@ -146,9 +149,11 @@ class TaskReview:
             args = self._version_1_args[index]
             self._diffs[index] = self._version_1_digest(args, result.changes, result.message)
         elif result.needs_change:
-            self._diffs[index] = self._digest(result.changes, result.message)
-            # An unkeyed digest of content that the diff hides would let a reader test guesses.
+            whole = self._whole_diffs[index] = self._digest(result.changes, result.message)
             check = result.check if isinstance(result, ItemResult) else result
+            essential = check.essential if check else None
+            self._diffs[index] = whole if essential is None else self._digest(essential)
+            # An unkeyed digest of content that the diff hides would let a reader test guesses.
             if check is not None and check.redacted not in (None, check.changes):
                 self._needs_key = True
 
@@ -161,7 +166,11 @@ class TaskReview:
                 raise ReviewError(Reason.NOT_APPROVED, "needs a change that was not approved")
             _refuse("needs a change that the review did not show")
         if self._expected is not None:
-            matches = self._compare_inputs(self._expected).diff == self._expected.diff
+            key, unchecked = self._compare_inputs(self._expected), self._expected.unchecked
+            matches = any(
+                _diff_digest(key, diffs, unchecked) == self._expected.diff
+                for diffs in (self._diffs, self._whole_diffs)
+            )
         elif not self._approval and self._inputs.spec.reads:
             _refuse("it uses a result that was unknown in the review (see 'read_only')")
         elif not self._approval:  # version 1 recorded nothing about a task whose check failed
@@ -243,8 +252,8 @@ class TaskReview:
         if source_digest(path, self._coverage) != self._source_digests.get(name, UNREADABLE):
             _refuse(f"{name} has changed since the review")
 
-    def _compare_inputs(self, expected: Fingerprint) -> Fingerprint:
-        """Return the current fingerprint under the review's key, if its inputs are unchanged."""
+    def _compare_inputs(self, expected: Fingerprint) -> bytes:
+        """Return the review's key, if the task's inputs are unchanged."""
         key = next((key for key in (b"", *self._keys) if _key_id(key) == expected.key_id), None)
         if key is None:
             raise ReviewError(
@@ -252,19 +261,12 @@ class TaskReview:
                 "its private data was reviewed under another key: use the age identity or the "
                 f".preflight/state/key that the check used, or {_CHECK_AGAIN}",
             )
-        actual = self._fingerprint(key, expected.unchecked)
-        if actual.inputs != expected.inputs:
+        if _hmac(key, self._input_digests) != expected.inputs:
             _refuse(
                 "the task, its login, or a file, secret or plugin it uses, has changed since "
                 "the review"
             )
-        return actual
-
-    def _fingerprint(self, key: bytes, unchecked: int) -> Fingerprint:
-        diffs = sorted(item for item in self._diffs.items() if not unchecked >> item[0] & 1)
-        return Fingerprint(
-            _key_id(key), _hmac(key, self._input_digests), _hmac(key, diffs), unchecked
-        )
+        return key
 
     def _digest(self, *values: object) -> str:
         """Hash values, and note whether they contain a secret."""
@@ -284,6 +286,10 @@ def _summarize(changes: Sequence[Change], message: str) -> dict[tuple[str, str],
         (change.path, _sha256(canonical_json(change.after))): _sha256(canonical_json(change.before))
         for change in changes or [Change(path="", after=message)]
     }
+
+
+def _diff_digest(key: bytes, diffs: Mapping[int, str], unchecked: int) -> str:
+    return _hmac(key, sorted(item for item in diffs.items() if not unchecked >> item[0] & 1))
 
 
 def _refuse(problem: str) -> NoReturn:

@@ -41,6 +41,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
 
     changes: list[Change] = []
     implied: list[Change] = []  # see CheckResult
+    essential: list[Change] | None = None  # see CheckResult
     steps: Mapping[str, object] = {}
     message: str = ""
     reusable: bool = False
@@ -123,6 +124,7 @@ class StateModule(ABC, Generic[P, S]):
             changes=diff.changes,
             redacted=self.redact(params, state, diff.changes, ctx),
             implied=diff.implied,
+            essential=diff.essential,
             resources=resources,
             state=state,
             reusable=diff.reusable,

@@ -85,7 +85,8 @@ def key_file(tmp_path, monkeypatch):
 async def test_diff_stays_the_same_when_an_earlier_task_creates_the_file(bench):
     reviewed = await bench.check("authorized_key", user="nobody", key=BO)
     await bench.apply("authorized_key", user="nobody", key=ANNA)
-    assert (await bench.check("authorized_key", user="nobody", key=BO)).changes == reviewed.changes
+    later = await bench.check("authorized_key", user="nobody", key=BO)
+    assert later.essential == reviewed.essential == later.changes
 
 
 async def test_key_file_in_the_home_is_private_to_the_account(bench, key_file):
