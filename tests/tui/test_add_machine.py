@@ -108,6 +108,14 @@ async def test_a_password_is_never_stored_as_plain_text(
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
 
 
+@pytest.mark.slow
+async def test_a_name_that_is_also_a_group_is_pointed_out(servers, known_hosts):
+    async with submitted(servers.get(), username="nobody-here", groups="lobby") as ui:
+        await ui.sees("New host key")
+        await ui.press("y")
+        await ui.sees("lobby is also a group")
+
+
 async def test_the_form_explains_what_is_wrong(servers, known_hosts):
     async with submitted(servers.get(), name="here") as ui:
         await ui.sees("Add machine", "already has a host named here")

@@ -3,6 +3,7 @@
 import pytest
 
 from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.demo_tour import suggestions
 from preflight_tui.demo.fleet import fleet_folder
 from tests.tui.harness import open_app
 
@@ -28,5 +29,9 @@ async def test_it_has_drift_a_failing_plugin_and_a_task_to_cancel(tmp_path, monk
         ui.app.action_home_screen()
         await ui.press("3")
         await ui.sees("✗ failed", "no projector answers", "✓ ready")
+        suggestions(ui.app.home).open(ui.app)
+        await ui.sees("The demo museum")
+        await ui.press("2")
+        await ui.sees("▸ site.yml")
     assert not (fleet_folder() / "earlier.yml").exists()
     assert not list((tmp_path / "empty").iterdir())

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from textual.events import Paste
 
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.target_table import TargetTable
@@ -62,6 +63,38 @@ async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
         ["apply", "--review", "site.yml", "-t", "lobby-02,lobby-03"],
         ["exec", "-t", "lobby-02,lobby-03", "--", "df -h"],
     ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("keys", [["A"], ["!", "w", "enter"]])
+async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys):
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("a", *keys)
+        await ui.sees("on alpha, beta")
+        Path("preflight.yml").write_text(CONFIG.replace("]", ", {name: new, transport: local}]"))
+        await ui.press("y")
+        await ui.sees("FINISHED")
+        assert [row.target for row in ui.app.store.grid.rows] == ["alpha", "beta"]
+    assert not Path("new.txt").exists()
+
+
+@pytest.mark.slow
+async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
+    Path("site.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("a", "A")
+        await ui.sees("site.yml on beta", "The playbook is not for alpha.")
+
+
+async def test_a_pasted_script_is_never_cut_to_its_first_line(museum):
+    async with open_app(museum) as ui:
+        await ui.press("!")
+        museum.post_message(Paste("cd /srv\r\nls\r\n"))
+        await ui.sees("Nothing was pasted")
+        museum.post_message(Paste("uptime\n"))
+        await ui.sees("uptime")
+        await ui.press("enter", "y")
+    assert museum.started == [["exec", "-t", "lobby-01", "--", "uptime"]]
 
 
 async def test_targets_and_tags_are_picked_from_lists_by_keys_or_mouse(museum):

@@ -168,6 +168,9 @@ class _Dialogs:
             secret = new_machine.secret_name(project, host)
             key = f", with the key in {_NEW_IDENTITY}" if needs_key else ""
             lines += [[], [(f"The password is encrypted as the secret {secret}{key}.", "")]]
+        if host.name in (*project.groups, *host.groups):
+            clash = f"{name} is also a group, which -t {name} selects: go back to rename it."
+            lines += [[], [(clash, "warning")]]
         if not project.has_inventory:
             lines += [[], [("Playbooks then run on it instead of on this machine.", "warning")]]
         title = f"{name} is ready" if report.passed else f"{name} failed the test"

@@ -50,5 +50,9 @@ def suggestions(home: Session) -> ChoiceDialog:
         f"Start a slow task; then {key_name('run.cancel', home.app.key_overrides)} cancels it",
         lambda: home.app.start_run(["apply", fleet.SLOW_PLAYBOOK]),
     )
-    tabs = (Answer(key, text, partial(home.go, tab)) for key, tab, text in _SUGGESTIONS)
+    rows = {"playbooks": str(home.folder / "site.yml")}
+    tabs = (
+        Answer(key, text, partial(home.go, tab, rows.get(tab, "")))
+        for key, tab, text in _SUGGESTIONS
+    )
     return ChoiceDialog("The demo museum", lines, slow, *tabs, decline="Look around")

@@ -59,7 +59,8 @@ def run_on_targets(home: Session, verb: Verb, names: Sequence[str]) -> None:
 
     def picked(paths: list[str] | None) -> None:
         for path in paths or ():
-            _start(home, verb, path, _among_targets(home, path, names))
+            among = _among_targets(home, path, names)
+            _start(home, verb, path, among, sorted(set(names).difference(among)))
 
     def ask() -> None:
         paths = [str(path) for path in home.overview.playbooks]
@@ -104,7 +105,9 @@ def _flags(home: Session, playbook: str) -> list[str]:
     ]
 
 
-def _start(home: Session, verb: Verb, playbook: str, names: Sequence[str]) -> None:
+def _start(
+    home: Session, verb: Verb, playbook: str, names: Sequence[str], left_out: Sequence[str] = ()
+) -> None:
     """Start the run. An apply shows its command line and waits for a confirmation."""
     app, path = home.app, display_path(playbook)
     path = f"./{path}" if path.startswith("-") else path
@@ -113,11 +116,14 @@ def _start(home: Session, verb: Verb, playbook: str, names: Sequence[str]) -> No
         app.start_run(command)
         return
     line = shlex.join(["preflight", *command])
+    named = ["apply", path, *home.target_args(names, by_name=True), *_flags(home, playbook)]
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
-    scope = scope_line(home, home.playbook_label(playbook), names)
+    scope = [scope_line(home, home.playbook_label(playbook), names)]
+    if left_out:
+        scope.append([(f"The playbook is not for {join_names(list(left_out))}.", "warning")])
     answers = [
         # Not "a": a repeated key press must not confirm.
-        Answer("y", f"Apply to {pluralize(len(names), 'target')}", lambda: app.start_run(command)),
+        Answer("y", f"Apply to {pluralize(len(names), 'target')}", lambda: app.start_run(named)),
         Answer("c", "Copy the command", lambda: copy(app, line, home.folder / ".preflight")),
     ]
-    ChoiceDialog("Apply", [scope, [], [("$ ", "muted"), (shown, "in")]], *answers).open(app)
+    ChoiceDialog("Apply", [*scope, [], [("$ ", "muted"), (shown, "in")]], *answers).open(app)

@@ -29,6 +29,7 @@ from preflight_tui.views.sanitize import plain
 
 _WATCH_S = 2.0
 _AGE_REFRESH_S = 30.0
+_MAX_SELECTOR_CHARS = 30_000  # a command line on Windows holds 32,767
 
 
 class Session:
@@ -155,13 +156,18 @@ class Session:
         """Return a playbook's path within the project, for display."""
         return plain(Path(os.path.relpath(path, self.folder)).as_posix())
 
-    def target_args(self, names: Sequence[str]) -> list[str]:
-        """Return the shortest arguments that select exactly ``names``."""
+    def target_args(self, names: Sequence[str], *, by_name: bool = False) -> list[str]:
+        """Return the shortest arguments that select exactly ``names``.
+
+        A group can gain hosts while a confirmation is open. ``by_name`` therefore uses none, unless
+        the names do not fit on a command line.
+        """
         project, selected = self.overview.project, set(names)
         # Alone, these two names would select the controller instead of a group.
         groups = [group for group in project.groups if group.lower() not in ("local", "localhost")]
         selector = ",".join(host_selector(project, name) for name in names)
-        for group in ("all", *groups) if len(names) > 1 else ():
+        shorten = len(names) > 1 and (not by_name or len(selector) > _MAX_SELECTOR_CHARS)
+        for group in ("all", *groups) if shorten else ():
             if selected == {host.name for host in project.hosts if group in ("all", *host.groups)}:
                 selector = group
                 break

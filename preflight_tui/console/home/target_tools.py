@@ -24,7 +24,7 @@ def ask_command(home: Session, names: Sequence[str]) -> None:
 
     def submitted(text: str | None) -> None:
         if script := (text or "").strip():
-            command = ["exec", *home.target_args(names), "--", script]
+            command = ["exec", *home.target_args(names, by_name=True), "--", script]
             answer = Answer("y", f"Run it on {subject}", lambda: app.start_run(command))
             ChoiceDialog("Run a script", [scope_line(home, plain(script), names)], answer).open(app)
 

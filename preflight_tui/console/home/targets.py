@@ -265,7 +265,7 @@ class TargetsScreen(HomeScreen):
         subject = describe_targets(names)
 
         async def wake() -> None:
-            result = await home.jobs.run_command(["wake", *home.target_args(names)])
+            result = await home.jobs.run_command(["wake", *home.target_args(names, by_name=True)])
             if result.code:
                 home.jobs.show_failure("Some wake packets could not be sent", result)
             else:

@@ -205,6 +205,14 @@ class CancelProgress(Dialog[None]):
         rows.styles.height = max(3, min(len(rows.lines), available))
 
 
+class _LineInput(Input):
+    def on_paste(self, event: events.Paste) -> None:
+        """Refuse several lines, of which ``Input`` would keep only the first."""
+        if len(event.text.rstrip().splitlines()) > 1:
+            event.prevent_default().stop()
+            self.notify("Nothing was pasted: this field takes one line.", severity="warning")
+
+
 class Prompt(Dialog[str]):
     """A one-line text prompt at the bottom of the screen. ``on_change`` receives each edit."""
 
@@ -236,7 +244,7 @@ class Prompt(Dialog[str]):
 
     def compose(self) -> ComposeResult:
         """Create the label and the input field."""
-        field = Input(self._text, placeholder=self._hint, password=self._password)
+        field = _LineInput(self._text, placeholder=self._hint, password=self._password)
         field.cursor_blink = False
         with Horizontal():
             yield Label(f"{self._label}:", markup=False)
