@@ -136,7 +136,7 @@ def create_app(shot: Shot) -> ConsoleApp:
 
 def _is_loading(worker: Worker[object]) -> bool:
     """Return whether a worker is filling the preview or the palette."""
-    return worker.node is not worker.node.app
+    return not isinstance(worker.node, ConsoleApp)
 
 
 async def capture(pilot: Pilot[int], shot: Shot) -> str:

@@ -198,7 +198,7 @@ _CHANGES = {
 }
 
 
-def _evidence(_home: Session, status: TargetStatus, picture: tuple[int, int]) -> Evidence:
+def _evidence(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Evidence:
     """Return fixed diffs, and a slide with a title bar and three tiles."""
     height = picture[1] * 2
     width = min(picture[0], height * 16 // 9)

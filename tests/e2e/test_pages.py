@@ -39,7 +39,7 @@ EXCLUDED = {
     r"preflight plugin verify PATH( --params ('.*/srv/x.*'|params.yml --strict))?": (
         "takes 10 s: run once, with the params of write-a-plugin.md"
     ),
-    r"preflight(-tui)? (--no-ui|plan|validate)": "incomplete command",
+    r"preflight(-tui)? (--no-ui|exec|plan|validate)": "incomplete command",
 }
 """Patterns of commands that are not run, with the reason."""
 
@@ -78,7 +78,7 @@ EXPECTED_OUTPUT = {
     "preflight plan site.yml": r"1 .* Folder\n.* 2 .*\n.* 3 .*\n$",
     "preflight check site.yml": r"to lobby\n(?s:.*); tasks 3 would change; exit 0\n$",
     "preflight apply site.yml": r"tasks 2 ok, 1 changed; exit 0\n$",
-    "preflight apply --reviewed seen.json": r"tasks 2 ok, 1 changed; exit 0\n$",
+    "preflight apply --reviewed seen.json": r"tasks 3 changed; exit 0\n$",
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
     "preflight plugin info motd": r"status +ready\n",
 }

@@ -346,7 +346,7 @@ def test_no_byte_of_hostile_output_reaches_the_terminal_raw(tmp_path: Path) -> N
     data = re.sub(rb"\x1b\]22;[a-z]+\x07", b"", terminal.data)
     data, titles = re.subn(rb"\x1b\]2;[^\x00-\x1f\x7f]+\x1b\\", b"", data)
     assert titles
-    assert b"hostile.yml: finished with failures" in data
+    assert rb"hostile\x1b]0;owned\x07.yml: finished with failures" in data
     for raw in (b"\x1b]", b"\x07", b"\xc2\x9b", b"\xc2\x9d", b"\x00", b"\x1b[2J", b"\xe2\x80\xae"):
         assert raw not in data, raw
 

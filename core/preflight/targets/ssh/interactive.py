@@ -71,7 +71,7 @@ async def _relay(connection: Connection) -> None:
 
     def send(data: bytes) -> None:
         with suppress(BrokenPipeError):
-            channel.write(data)
+            channel.write(data)  # pyright: ignore[reportUnknownMemberType]
 
     def read_keys() -> None:
         recent = b"\r"

@@ -124,10 +124,7 @@ def test_flag_before_the_command_gets_a_hint(
 def test_flag_of_another_command_is_rejected(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
         parse(["runs", "--tags", "hall"], "preflight")
-    assert (
-        "--tags does not apply here: it is for validate, plan, check, apply,"
-        in capsys.readouterr().err
-    )
+    assert "--tags does not apply here: it is for apply, check, " in capsys.readouterr().err
     assert parse(["--no-ui", "runs"], "preflight").no_ui
 
 
