@@ -30,6 +30,7 @@ EXCLUDED = {
     r"preflight wake.*": "broadcasts to the network; see test_wake.py",
     r"preflight screenshot.*": "needs a display; see ssh/test_screenshot.py",
     r"preflight-tui attach": "needs a run in progress",
+    r"pip .*": "needs a package registry",
     r"preflight stage site.yml --python .*": "needs a Windows Python; see test_windows_stick.py",
     r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
     r"uv run pytest": "runs these tests",
