@@ -163,6 +163,7 @@ class Engine:
             paths,
             Digests(key),
             root=prepared.unpacked or prepared.project.folder,
+            current=prepared.playbook_name,
             inventory={
                 "localhost",
                 *self._targets,

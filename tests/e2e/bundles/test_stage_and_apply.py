@@ -335,7 +335,9 @@ def test_next_bundle_runs_the_pending_handlers_of_the_previous_one(site):
     for word, code in (("no-such-program", 1), ("touch", 0)):
         site.write("site.yml", playbook.replace("WORD", word))
         site.stage("-t", "lobby")
-        assert site.run(*argv).returncode == code
+        result = site.run(*argv)
+        assert result.returncode == code
+        assert "still due" not in result.stdout + result.stderr
     assert (site.out / "restarted").exists()
 
 

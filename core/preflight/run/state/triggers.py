@@ -71,19 +71,21 @@ def abandoned_triggers(
     digests: Digests,
     *,
     root: Path,
+    current: str,
     inventory: Collection[str],
     targets: Collection[str],
 ) -> Iterator[str]:
     """Yield a warning for handlers that are due under a playbook or target name that is gone.
 
-    Playbook names are relative to ``root``. ``targets`` are the targets of the current run.
+    Playbook names are relative to ``root``. This run applies the playbook ``current``, which in a
+    bundle is no file, to ``targets``.
     """
     for target in paths.stored_targets():
         is_known = target in inventory
         if is_known and target not in targets:
             continue
         for playbook, path in paths.stored_playbooks(target).items():
-            if is_known and (root / playbook).exists():
+            if is_known and (playbook == current or (root / playbook).exists()):
                 continue
             with suppress(ConfigError):  # `state show` reports damaged files
                 if due := read_state(path, read_target_name(path), digests).due:
