@@ -133,7 +133,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     line is replaced, or else one that is commented out with `#` or `;`."""
     after: _Pattern | None = None
     """A new line is inserted after the last one like this, instead of at the end. A section heading
-    such as `[all]` limits the edit to that section; in the file, a comment may follow it."""
+    such as `[all]` limits the edit to that section; in the file, a comment may follow it. The task
+    fails if it has to insert a line and nothing matches."""
     before: _Pattern | None = None
     """Instead of `after`: a new line is inserted before the last one like this."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
