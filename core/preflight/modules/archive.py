@@ -206,7 +206,8 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             return Diff()
         expect_capacity(params.dest, state.dest, state.plan)
         message = f"{state.archive.name} would be unpacked to {params.dest}"
-        return Diff(changes=changes, message=message)
+        essential = state.plan.essential_changes() + state.links
+        return Diff(changes=changes, essential=essential, message=message)
 
     def redact(
         self,

@@ -144,8 +144,9 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             return Diff()
         expect_capacity(params.dest, state.dest, state.plan)
         message = f"{params.dest} would be synced: {state.plan.summary()}"
+        essential = state.plan.essential_changes()
         # Reusing the plan also means that nothing is deleted that the check did not list.
-        return Diff(changes=changes, message=message, reusable=True)
+        return Diff(changes=changes, essential=essential, message=message, reusable=True)
 
     def redact(
         self, _params: SyncParams, state: SyncState, _changes: list[Change], ctx: TaskContext

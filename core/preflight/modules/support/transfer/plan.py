@@ -152,6 +152,13 @@ class SyncPlan:
             ]
         return changes
 
+    def essential_changes(self) -> list[Change]:
+        """Return all changes except the creation of folders that hold other new entries."""
+        parents = {parent_of(name) for name in self._desired}
+        implied = {self._display(name) for name in self.steps.directories if name in parents}
+        changes = (c for c in self._changes if c.before is not None or c.path not in implied)
+        return sorted(changes, key=lambda change: change.path)
+
     def summary(self) -> str:
         """Return the number and size of the changes, as text."""
         steps, size = self.steps, format_bytes(sum(part.size for part in self.files))
