@@ -127,3 +127,39 @@ def test_diff_sees_source_files_and_template_inputs(tmp_path):
         "var": ("changed", ["content_template"]),
         "secret": ("changed", ["content_template"]),
     }
+
+
+def test_diff_sees_variables_that_the_params_of_the_first_item_do_not_show(tmp_path):
+    site = Site(tmp_path)
+    site.write("preflight.yml", "project: state\n")
+    site.write(
+        "actions/notes/action.yml",
+        "name: notes\ninputs: {text: {required: true}}\ntasks:\n"
+        '  - {name: write, for_each: [x, y], file: {dest: "{{ item }}", content: "{{ text }}"}}\n',
+    )
+    site.playbook(
+        {
+            "name": "condition",
+            "for_each": ["a", "b"],
+            "when": "item == 'a' or levels.b == 'loud'",
+            "file": {"dest": "out/{{ item }}"},
+        },
+        {
+            "name": "later item",
+            "for_each": ["a", "b"],
+            "file": {"dest": "out/{{ item }}.level", "content": "{{ levels[item] }}"},
+        },
+        {"name": "look", "stat": {"path": "site.yml"}, "register": "seen"},
+        {
+            "name": "result",
+            "file": {"dest": "out/r", "content": "{{ seen.exists }} {{ levels.b }}"},
+        },
+        {"name": "unaffected", "file": {"dest": "out/u", "content": "{{ levels.a }}"}},
+        {"name": "fact", "uses": "notes", "with": {"text": "{{ facts.os.family }}"}},
+        vars={"levels": {"a": "off", "b": "quiet"}},
+    )
+    site.apply()
+    assert site.state_diff() == {}
+    site.edit("site.yml", "quiet", "loud")
+    changed = ("changed", ["(variables)"])
+    assert site.state_diff() == {"condition": changed, "later item": changed, "result": changed}

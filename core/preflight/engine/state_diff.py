@@ -90,7 +90,7 @@ async def diff_states(
                 row = await _compare(inputs, before, digests, secrets.mask)
                 if row.verdict == "same" and before is not None and before.basis is not None:
                     basis = await bases.of(inputs, plan.host, {})
-                    if parts := _changed_parts(before.basis, basis):
+                    if parts := _changed_parts(inputs, before.basis, basis):
                         row = row._replace(verdict="changed", params=parts)
                 is_edited_failure = row.verdict == "changed" and before and before.partial
                 is_owed = task.key in due and not is_edited_failure
@@ -147,10 +147,25 @@ async def _compare(
     return TaskComparison(verdict, task.key, mask(name), task.module, changed, before)
 
 
-def _changed_parts(stored: Basis, current: Basis) -> list[str]:
+def _changed_parts(inputs: TaskInputs, stored: Basis, current: Basis) -> list[str]:
     """Name the changes that the rendered params do not show."""
     differs = {"(task)": stored.task != current.task, "(address)": stored.login != current.login}
+    if stored.variables != current.variables and not differs["(task)"]:
+        differs["(variables)"] = not _params_show_variables(inputs)
     return [part for part, holds in differs.items() if holds]
+
+
+def _params_show_variables(inputs: TaskInputs) -> bool:
+    """Return whether the stored params cover every use of a variable.
+
+    They omit ``become`` and a loop's later items, and cannot be rendered if they need a result.
+    """
+    task = inputs.spec
+    try:
+        first_args(task, inputs.scope)
+    except PreflightError:
+        return False
+    return task.for_each is None and "{{" not in str(task.become)
 
 
 def _changed_params(stored: Mapping[str, str], current: Mapping[str, str]) -> list[str]:
