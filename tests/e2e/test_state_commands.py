@@ -1,6 +1,7 @@
 """The ``state show`` and ``state diff`` commands."""
 
 import json
+import re
 from functools import partial
 
 import pytest
@@ -163,3 +164,15 @@ def test_diff_sees_variables_that_the_params_of_the_first_item_do_not_show(tmp_p
     site.edit("site.yml", "quiet", "loud")
     changed = ("changed", ["(variables)"])
     assert site.state_diff() == {"condition": changed, "later item": changed, "result": changed}
+
+
+def test_a_due_task_that_never_ran_is_unfinished_and_has_an_age(tmp_path):
+    site = Site(tmp_path)
+    site.write("preflight.yml", "inventory: {hosts: [{name: here, transport: local}]}\n")
+    site.playbook(
+        {"name": "config", "tags": "config", "file": {"dest": "config"}},
+        {"name": "restart", "on_change": "config", "shell": {"cmd": "true"}},
+    )
+    site.apply("--tags", "config")
+    assert site.state_diff() == {"restart": ("unfinished", [])}
+    assert re.search(r"applied +\S+ +1 +(now|\d+\w) ", site.run("status"))

@@ -68,8 +68,8 @@ class TargetStatus(msgspec.Struct, frozen=True):
         """The time of the oldest evidence that contributes to :attr:`pending`."""
         if self.assessment is None or self.pending is None:
             return ""
-        times = [task.at for task in self.assessment.pending] or self.assessment.playbooks.values()
-        return min(filter(None, times), default="")
+        times = [task.at for task in self.assessment.pending if task.at]  # a due task may have none
+        return min(times or filter(None, self.assessment.playbooks.values()), default="")
 
 
 def fleet_status(
