@@ -86,6 +86,22 @@ async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
         await ui.sees("site.yml on beta", "The playbook is not for alpha.")
 
 
+@pytest.mark.slow
+async def test_the_mark_of_a_removed_host_neither_blocks_a_row_nor_selects_all():
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("space")
+        await ui.sees("1 marked")
+        Path("preflight.yml").write_text(CONFIG.replace("alpha", "gamma"))
+        await ui.press("ctrl+r")
+        await ui.sees("gamma")
+        await ui.press("2", "a")
+        await ui.sees("No target is selected. Press 1")
+        await ui.press("1", "G", "A")
+        await ui.sees("site.yml on beta", "Apply to 1 target")
+        await ui.press("escape", "space")
+        await ui.sees("1 marked")
+
+
 async def test_a_pasted_script_is_never_cut_to_its_first_line(museum):
     async with open_app(museum) as ui:
         await ui.press("!")

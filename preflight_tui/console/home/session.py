@@ -145,12 +145,17 @@ class Session:
         targets = fleet.matching(self.overview.targets, self.choices.query)
         return sorted(targets, key=fleet.urgency) if self.choices.worst_first else targets
 
+    def marked_names(self) -> list[str]:
+        """Return the marked targets that the inventory still has, in its order."""
+        names = (status.host.name for status in self.overview.targets)
+        return [name for name in names if name in self.choices.marked]
+
     def chosen_names(self) -> list[str]:
         """Return the marked targets, or else those that pass the filter, in inventory order."""
-        targets, marked = self.overview.targets, self.choices.marked
-        if marked:
-            return [status.host.name for status in targets if status.host.name in marked]
-        return [status.host.name for status in fleet.matching(targets, self.choices.query)]
+        if self.choices.marked:  # removing the marked hosts must not select all the others
+            return self.marked_names()
+        listed = fleet.matching(self.overview.targets, self.choices.query)
+        return [status.host.name for status in listed]
 
     def playbook_label(self, path: str) -> str:
         """Return a playbook's path within the project, for display."""

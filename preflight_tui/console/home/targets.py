@@ -89,7 +89,8 @@ class TargetsScreen(HomeScreen):
 
         self.set_rows(names, LazyLines(len(names) + 1, line))
         count = f"{len(targets)} of {total}: {plain(choices.query)}" if choices.query else total
-        notes = [f"{len(choices.marked)} marked"] if choices.marked else []
+        marked = home.marked_names()
+        notes = [f"{len(marked)} marked"] if marked else []
         notes += ["worst first"] if choices.worst_first else []
         self.list_pane.frame(f"Targets ({count})", " · ".join(notes))
 
@@ -138,7 +139,7 @@ class TargetsScreen(HomeScreen):
     def _with_selection(self, act: Callable[[Session, list[str]], None]) -> None:
         """Act on the marked targets, or else on the one under the cursor."""
         home = self.home
-        names = home.chosen_names() if home.choices.marked else [self.selected]
+        names = home.marked_names() or [self.selected]
         if any(names):
             act(home, names)
         else:
