@@ -53,7 +53,7 @@ async def test_line_filters_are_reused(console: Opener) -> None:
 async def test_idle_console_stops_ticking_and_wakes_on_a_key(
     console: Opener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("preflight_tui.console.app._IDLE_PAINT_S", 60.0)
+    monkeypatch.setattr("preflight_tui.console.run_console._IDLE_PAINT_S", 60.0)
     ticked = asyncio.Event()
     async with console(scene_lines("running")) as ui:
         tick = ui.app.tick
