@@ -33,7 +33,7 @@ def test_sees_that_a_kiosk_is_off_and_wakes_it(tmp_path):
         (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": inventory}))
         add_screenshot(tmp_path, "lobby")
         terminal.start(["env", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
-        terminal.sees("v screens")
+        terminal.sees("Targets (2)")
         for key, text in (
             ("v", "lobby 160x90"),
             ("r", "2 failed"),

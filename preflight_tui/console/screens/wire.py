@@ -53,7 +53,8 @@ class WireScreen(ConsoleScreen):
     WireScreen.-wide #states { layout: horizontal; height: 9; }
     WireScreen.-short #states { display: none; }
     WireScreen.-narrow #body { layout: vertical; }
-    WireScreen.-narrow #left, WireScreen.-narrow #right { width: 1fr; height: 1fr; }
+    WireScreen.-narrow #left { width: 1fr; height: 4fr; }
+    WireScreen.-narrow #right { width: 1fr; height: 5fr; }
     WireScreen.-narrow #time { display: none; }
     """
 
