@@ -91,7 +91,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
         assert greeting.read_text() == "hello"
         step("c", ["c cancel"], "Keep running")
         step("C", ["Cancel the whole run", "▸ C"], "CANCELLED", "esc close")
-        step("y", ["preflight"])  # beside the dialog
+        step("y", ["preflight    site"])  # the header, beside the dialog
         terminal.lacks("esc close")
         step("H", ["Home"], "Targets (1)", "1 marked", "cancelled")
         assert LEAVE_ALTERNATE_SCREEN not in output.read_bytes()
