@@ -51,6 +51,7 @@ SUBSTITUTIONS = {
     "FILE": "dist/bundles/*.zip",
     "/runs/ID": "/runs/*",
     "new NAME": "new mine",
+    "action info NAME": "action info preflight/linux-browser",
     "info NAME": "info motd",
     "verify PATH": "verify plugins/preflight-plugin-motd",
     "TARGET": "lobby",

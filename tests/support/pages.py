@@ -77,8 +77,8 @@ def commands(page: str) -> list[DocumentedCommand]:
 
 def pattern_of(output: str) -> str:
     """Return a regex for documented output. Times may differ, and a line ``…`` omits lines."""
-    text = re.sub(r"\d\d:\d\d:[\d.]+|\d{8}-\d{6}-\w{4}|\b[\d.]+ ?m?s\b", "\0", output)
-    return re.escape(text).replace("\0", ".+").replace(re.escape("…\n"), r"(?:.*\n)*?")
+    text = re.sub(r"\d\d:\d\d:[\d.]+|\d{8}-\d{6}-\w{4}| [\d.]+ ?m?s\b", "\0", output)
+    return re.escape(text).replace("\0", ".*").replace(re.escape("…\n"), r"(?:.*\n)*?")
 
 
 class Sandbox:
