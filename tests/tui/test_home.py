@@ -137,7 +137,7 @@ async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
         assert started == []
         await ui.press("t", *"shop", "enter", "t", "z", "enter", "T", *"a,!b", "enter")
         await ui.press("v", *"d=C:\\x", "enter", "enter", "a", "y")
-    flags = ["-t", "shop", "--tags=a", "--skip-tags=b", "--var=d=C:\\x"]
+    flags = ["-t", "shop-01,shop-02", "--tags=a", "--skip-tags=b", "--var=d=C:\\x"]
     assert started == [["apply", "site.yml", *flags]]
 
 

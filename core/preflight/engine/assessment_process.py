@@ -6,14 +6,12 @@ import asyncio
 import json
 import sys
 from pathlib import Path
-from subprocess import DEVNULL, Popen
-from tempfile import TemporaryFile
 from typing import TYPE_CHECKING
 
 import msgspec
 
 from preflight.engine.findings import Assessment
-from preflight.system.spawn import module_command
+from preflight.system.spawn import module_command, run_child
 
 if TYPE_CHECKING:
     from preflight.plugins.discovery import PluginSearch
@@ -22,18 +20,8 @@ if TYPE_CHECKING:
 async def assess_in_child(project: Path, plugins: PluginSearch) -> dict[str, Assessment]:
     """Return the assessments by target name, or none if the project cannot be loaded."""
     search = json.dumps(msgspec.to_builtins(plugins, enc_hook=str))
-    command = [*module_command(__name__), project, search]
-    with TemporaryFile() as output:
-        child = Popen(command, stdin=DEVNULL, stdout=output, stderr=DEVNULL)  # noqa: ASYNC220
-        try:
-            await asyncio.to_thread(child.wait)
-        finally:  # without awaiting, because the console's event loop may be closing
-            child.kill()
-            child.wait()
-        if child.returncode:
-            return {}
-        output.seek(0)
-        return await asyncio.to_thread(_decode, output.read())
+    code, output = await run_child([*module_command(__name__), project, search])
+    return {} if code else await asyncio.to_thread(_decode, output)
 
 
 def _decode(data: bytes) -> dict[str, Assessment]:

@@ -82,3 +82,21 @@ else:
     def interrupt(process: subprocess.Popen[bytes]) -> None:
         """Forward Ctrl-C to a detached process."""
         process.send_signal(signal.SIGINT)
+
+
+async def run_child(command: Sequence[str | Path], stdin: bytes = b"") -> tuple[int, bytes]:
+    """Return a child's exit code and stdout. A cancel kills it, even while the loop is closing."""
+    import asyncio  # most callers of this module start before asyncio is needed
+    from tempfile import TemporaryFile
+
+    with TemporaryFile() as source, TemporaryFile() as output:
+        source.write(stdin)
+        source.seek(0)
+        child = subprocess.Popen(command, stdin=source, stdout=output, stderr=subprocess.DEVNULL)  # noqa: ASYNC220
+        try:
+            await asyncio.to_thread(child.wait)
+        finally:  # without awaiting
+            child.kill()
+            child.wait()
+        output.seek(0)
+        return child.returncode, output.read()

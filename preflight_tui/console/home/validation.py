@@ -6,18 +6,15 @@ console should not hold.
 
 from __future__ import annotations
 
-import asyncio
 import json
 import os
 import sys
-from contextlib import suppress
 from pathlib import Path
-from subprocess import PIPE
 
 import msgspec
 
 from preflight.errors import ConfigError, PreflightError, Problem, sort_problems
-from preflight.system.spawn import module_command
+from preflight.system.spawn import module_command, run_child
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -46,16 +43,9 @@ def findings(problems: list[Problem]) -> list[Finding]:
 
 async def validate(variables: dict[str, list[str]], executable_folder: Path) -> dict[str, Report]:
     """Validate the playbooks that are the keys of ``variables``, each with its variables."""
-    child = await asyncio.create_subprocess_exec(
-        *module_command(__name__), executable_folder, stdin=PIPE, stdout=PIPE, stderr=PIPE
-    )
-    try:
-        output, _ = await child.communicate(json.dumps(variables).encode())
-    finally:
-        with suppress(ProcessLookupError):
-            child.kill()
-        await child.wait()
-    if child.returncode:
+    command = [*module_command(__name__), executable_folder]
+    code, output = await run_child(command, json.dumps(variables).encode())
+    if code:
         failure = Finding("validation stopped unexpectedly: run preflight validate to see why")
         return {path: Report(errors=[failure]) for path in variables}
     return msgspec.convert(json.loads(output), dict[str, Report])
