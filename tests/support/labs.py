@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 LABS = Path(os.environ.get("PREFLIGHT_LABS") or Path.home() / ".cache" / "preflight-labs")
-RUN_SLOW = "PREFLIGHT_RUN_SLOW"
+RUN_SLOW = "PREFLIGHT_SLOW_TESTS"
 """The environment variable that is set by ``--run-slow``."""
 
 
