@@ -109,14 +109,19 @@ def owner_warnings(path: str, stderr: bytes) -> list[str]:
     return [owner_warning(path, rest.partition("\n")[0])] if found else []
 
 
+# Capturing a tool's errors takes a full fork, which costs half as much as the tool. So sync and mv
+# are repeated for their message if they fail. Only a failed write-back does not fail again.
+_STORE = """store() { LC_ALL=C sync "$1" || { ! flush "$1" || exit 95; }; }\n"""
+
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped
 # unless requested, another account's private file is refused, and any other new owner is reported.
 # Without a requested mode, GNU cp also copies the ACL and SELinux label.
 REPLACE = (
     FLUSH
+    + _STORE
     + f"foreign='{OWNER_ERROR}' lost="
     + r"""
-flush "$temporary"
+store "$temporary"
 mode=${M:-${old%%:*}} owner=${old#*:}
 owner=${owner%:*:*}
 if [ -n "$old" ] && ! chown "$owner" "$temporary" 2>/dev/null; then
@@ -135,13 +140,14 @@ if [ -n "$old" ] && [ -z "$M" ]; then
     "$path" "$temporary" 2>/dev/null
 fi
 chmod "${mode:-644}" "$temporary" || exit 92
-if ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
+if ! mv -f -- "$temporary" "$path" 2>/dev/null &&
+  ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
   case $error in
     *busy*) cat <"$temporary" >"$path" && chmod "$mode" "$path" || exit 93; flush "$path"; lost= ;;
     *) printf '%s\n' "$error" >&2; exit 93 ;;
   esac
 fi
-flush "$folder/" || :
+store "$folder/"
 """
     + f'[ -z "$lost" ] || echo "{_LOST_OWNER}$lost" >&2\n'
 )

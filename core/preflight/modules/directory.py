@@ -160,14 +160,16 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         """Create, update or remove the directory in one round trip."""
         path, permissions = params.path, params.permissions
         if params.ensure == "absent":
-            verb, script = "remove", _removal_guard(path) + _REMOVE
+            verb, script, mkdir = "remove", _removal_guard(path) + _REMOVE, ""
         else:
             verb = "change" if state.exists else "create"
             script = permissions.parents_script(path) if state.missing_parents else ""
             mkdir, rest = f"mkdir -p -- {quote_path(path)}", permissions.apply_script(path)
-            script += f"{mkdir} || exit 1\n{rest}" if rest else f"exec {mkdir}"
+            script += f"{mkdir} || exit 1\n{rest}" if rest else mkdir
         error = f"cannot {verb} {path}"
-        after = await self.run_change(script, params, ctx, error=error, short=verb != "remove")
+        after = await self.run_change(
+            script, params, ctx, error=error, short=verb != "remove", isolated=script != mkdir
+        )
         return Applied(state=after, message=f"{verb}d {path}")
 
 

@@ -52,3 +52,25 @@ async def test_change_after_the_rename_fails_the_task(servers, folder, size, par
     (folder / "source").write_bytes(b"a" * size)
     finished = await copy(server, folder, **params)
     assert (finished.status, "still differs" in finished.error) == ("failed", True)
+
+
+@pytest.mark.parametrize("cause", ["Input/output error", "Disk quota exceeded"])
+async def test_write_back_that_fails_only_once_keeps_the_old_file(servers, folder, cause):
+    """Linux reports a failed write-back to the first fsync alone."""
+    fail = f'mkdir {folder}/failed 2>/dev/null || exit 0; echo "sync: $1: {cause}" >&2; exit 1'
+    server = server_with_tools(servers, folder, sync=fail)
+    (folder / "source").write_text("new")
+    (folder / "copy").write_text("old")
+    finished = await copy(server, folder)
+    assert (finished.status, finished.error.endswith(cause)) == ("failed", True)
+    assert (folder / "copy").read_text() == "old"
+    assert not list(folder.glob(".preflight-*"))
+
+
+@pytest.mark.parametrize("size", [100, 100_000, LARGE_BYTES])
+async def test_file_system_without_fsync_is_no_error(servers, folder, size):
+    refuse = '[ $# = 0 ] || { echo "sync: $1: Invalid argument" >&2; exit 1; }'
+    server = server_with_tools(servers, folder, sync=refuse)
+    (folder / "source").write_bytes(b"a" * size)
+    assert (await copy(server, folder)).status == "changed"
+    assert (folder / "copy").read_bytes() == b"a" * size

@@ -185,11 +185,13 @@ class PosixModule(StateModule[P, S]):
         prefer: Sequence[str] = (),
         stream: bool = False,
         short: bool = False,
+        isolated: bool = True,
     ) -> S | None:
         """Run ``script`` and inspect in one round trip; return the value for ``Applied.state``.
 
         If the script fails, ``error`` and ``prefer`` are passed to :func:`expect`. The output of
-        the inspection is never streamed.
+        the inspection is never streamed. A script that only runs programs need not be ``isolated``
+        in a subshell.
         """
         marker = f"preflight-verify-{secrets.token_hex(8)}"
         ended: set[Stream] = set()
@@ -203,7 +205,8 @@ class PosixModule(StateModule[P, S]):
 
         filtered = copy(ctx)
         filtered.output = output
-        script = f"(\n:\n{script}\n) || exit\necho {marker}; echo {marker} >&2\n"
+        begin, end = "()" if isolated else "{}"
+        script = f"{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
         script += self.inspect_script(params, ctx)
         result = await filtered.exec(script, stream=stream, short=short)
         separator = f"{marker}\n".encode()
