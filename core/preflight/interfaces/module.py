@@ -146,6 +146,7 @@ class TaskContext:
     # Adds an item's source for a destination to a review; raises if it has changed since then.
     bind_source: Callable[[int, str, Path], Awaitable[None]] = _no_review
     batch_exec: BatchExec | None = None  # set while checks share a round trip
+    batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
 
     def for_item(self, index: int, *, render: Callable[[str], str] | None = None) -> TaskContext:
         """Return a context that attributes output to one loop item."""

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
+from collections.abc import Iterable
+
 STAT = r"""
 # Print mode:uid:gid:user:group of $1, following links. Some BusyBox builds lack stat.
 stat_of() {
@@ -54,6 +57,30 @@ FAST_SUM = """
 ! openssl dgst -sha256 -r </dev/null >/dev/null 2>&1 || sum='openssl dgst -sha256 -r'
 """
 """Prefers OpenSSL, which starts slowly but uses the processor's SHA instructions."""
+
+_HASH_TOGETHER = """\
+set --
+for pf_path in {paths}; do [ ! -f "$pf_path" ] || set -- "$@" "$pf_path"; done
+[ $# -lt 2 ] || pf_sums=$(sha256sum "$@" 2>/dev/null)
+set --
+"""
+
+FIND_HASH = """
+case "
+${pf_sums-}
+" in *"
+$expected  $p
+"*) hash=$expected ;; esac
+"""
+"""Sets ``$hash`` if :func:`hash_together` found the ``$expected`` one for the file ``$p``."""
+
+
+def hash_together(paths: Iterable[str]) -> str:
+    """Return the lines that hash several files with one process, for :data:`FIND_HASH`."""
+    # A name with a newline could pose as the line of another file.
+    words = [shlex.quote(path) for path in paths if path.startswith("/") and "\n" not in path]
+    return _HASH_TOGETHER.format(paths=" ".join(words)) if len(words) > 1 else ""
+
 
 # A missing sync, or a file system without fsync, is not an error. A failed write-back is.
 FLUSH = r"""

@@ -277,6 +277,8 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
 
     async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
         """Inspect the file, hashing it on the controller if the target has no tool for that."""
+        if ctx.batch_hashes is not None and file.content and file.content.size < LARGE_BYTES:
+            ctx.batch_hashes.append(file.path)
         state = await super().inspect(file, ctx)
         remember_digest(file.path, state.signature, state.sha256, ctx)
         if not _lacks_hash(file, state):

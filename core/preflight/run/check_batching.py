@@ -13,6 +13,7 @@ import msgspec
 
 from preflight.errors import PreflightError
 from preflight.interfaces.module import CheckResult, Module, TaskContext
+from preflight.interfaces.posix import hash_together
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, SHARES_SHELL, ExecResult
 
 _TIMEOUT_S = 20.0  # for the whole batch, so one hanging check cannot block the others
@@ -83,19 +84,20 @@ async def check_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | Pref
 
 async def _run_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | PreflightError] | None:
     requests = [_PendingExec() for _ in batch]
+    hashes: list[str] = []
     results: list[ExecResult] | PreflightError | None
     async with asyncio.TaskGroup() as group:
         checks = [
-            group.create_task(_check_or_error(prepared, request))
+            group.create_task(_check_or_error(prepared, request, hashes))
             for prepared, request in zip(batch, requests, strict=True)
         ]
         for check, request in zip(checks, requests, strict=True):
-            await asyncio.wait({check, request.script}, return_when=asyncio.FIRST_COMPLETED)
+            if not request.script.done():
+                await asyncio.wait({check, request.script}, return_when=asyncio.FIRST_COMPLETED)
         submitted = [pending for pending in requests if pending.script.done()]
         try:
-            results = await exec_batch(
-                batch[0].ctx, [pending.script.result() for pending in submitted]
-            )
+            scripts = [pending.script.result() for pending in submitted]
+            results = await exec_batch(batch[0].ctx, scripts, hashes)
         except PreflightError as exc:
             results = exc
         if isinstance(results, list):
@@ -110,22 +112,27 @@ async def _run_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | Prefl
 
 
 async def _check_or_error(
-    prepared: PreparedCheck, request: _PendingExec
+    prepared: PreparedCheck, request: _PendingExec, hashes: list[str]
 ) -> CheckResult | PreflightError:
     ctx = copy(prepared.ctx)
-    ctx.batch_exec = request.submit
+    ctx.batch_exec, ctx.batch_hashes = request.submit, hashes
     try:
         return await prepared.module.check(prepared.args, ctx)
     except PreflightError as exc:
         return exc
 
 
-async def exec_batch(ctx: TaskContext, scripts: Sequence[str]) -> list[ExecResult] | None:
-    """Run read-only scripts in any order; return ``None`` unless all of them finished."""
+async def exec_batch(
+    ctx: TaskContext, scripts: Sequence[str], hashes: Sequence[str] = ()
+) -> list[ExecResult] | None:
+    """Run read-only scripts in any order; return ``None`` unless all of them finished.
+
+    ``hashes`` names the files that they will hash.
+    """
     if not scripts:
         return []
     ordered = sorted(dict.fromkeys(scripts), key=lambda script: script.startswith(SHARES_SHELL))
-    results = await _exec_joined(ctx, ordered)
+    results = await _exec_joined(ctx, ordered, hash_together(hashes))
     # A script that exits ends the shell which it shares with the following ones.
     if 0 < len(results) < len(ordered) and ordered[len(results) - 1].startswith(SHARES_SHELL):
         rest = [script.removeprefix(SHARES_SHELL) for script in ordered[len(results) :]]
@@ -136,11 +143,13 @@ async def exec_batch(ctx: TaskContext, scripts: Sequence[str]) -> list[ExecResul
     return [by_script[script] for script in scripts]
 
 
-async def _exec_joined(ctx: TaskContext, scripts: Sequence[str]) -> list[ExecResult]:
+async def _exec_joined(
+    ctx: TaskContext, scripts: Sequence[str], prologue: str = ""
+) -> list[ExecResult]:
     """Return the results of the scripts that finished, or none if the output is incomplete."""
     marker = secrets.token_hex(12)
     limit = DEFAULT_KEEP_BYTES * len(scripts)
-    script = f"pf_mark={marker}\n{join_scripts(tuple(scripts))}"
+    script = f"pf_mark={marker}\n{prologue}{join_scripts(tuple(scripts))}"
     result = await ctx.exec(script, short=True, keep_bytes=limit)
     output, *sections = result.stdout.split(f"\036{marker} ".encode())
     results: list[ExecResult] = []

@@ -25,7 +25,7 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
     with sshd() as server:
-        for status, max_scripts, max_processes in (("changed", 27, 100), ("ok", 1, 30)):
+        for status, max_scripts, max_processes in (("changed", 27, 100), ("ok", 1, 16)):
             scripts.reset_mock()
             before, target = Usage.of(server), ssh_target(server, heartbeat_s=3600)
             finished = await run_tasks(target, folder, *mixed_tasks(f"{folder}/new"))

@@ -10,7 +10,7 @@ import msgspec
 
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.posix import FAST_SUM, FOLLOW, STAT, SUM
+from preflight.interfaces.posix import FAST_SUM, FIND_HASH, FOLLOW, STAT, SUM
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.modules.support.params import quote_path
@@ -81,12 +81,12 @@ if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}
   [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ] || add cannot_chmod=yes
 fi
 """
-_HASH = r"""
+_HASH = f"""
 if [ "$kind" != file ]; then :
 elif [ ! -r "$p" ]; then hash=; add unreadable=yes
-else
+else{FIND_HASH}\
   [ "$expected" = any ] || [ -n "$hash" ] || [ -z "$sum" ] || hash=$($sum <"$p")
-  hash=${hash%% *}
+  hash=${{hash%% *}}
   add "sha256=$hash"
 fi
 """

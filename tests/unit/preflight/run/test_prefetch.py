@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import random
 import shutil
 from pathlib import Path
@@ -177,3 +178,23 @@ async def test_no_check_crosses_a_skipped_barrier(tmp_path: Path) -> None:
     task = file_task(tmp_path / "a", "")
     barrier = {"shell": {"cmd": "true"}, "on_change": ["0"], "barrier": True}
     assert await run(tmp_path, task, barrier, task) == (["ok", "skipped", "ok"], 2)
+
+
+async def test_files_hashed_together_get_their_own_results(tmp_path: Path) -> None:
+    """Each file has the content that its neighbour should have, or its own."""
+    names = ["a", "a b", "ab", "b/a", "*", "[a]", "it's", "back\\slash", "line\nbreak", "-", "é"]
+    (tmp_path / "b").mkdir()
+    tasks = [file_task(tmp_path / name, str(number)) for number, name in enumerate(names)]
+    for parity in (0, 1):
+        for number, name in enumerate(names):
+            (tmp_path / name).write_text(str(number ^ (number % 2 == parity)))
+        statuses, _ = await run(tmp_path, *tasks, dry_run=True)
+        assert statuses == ["changed" if n % 2 == parity else "ok" for n in range(len(names))]
+
+
+async def test_pipe_is_not_hashed_with_the_files(tmp_path: Path) -> None:
+    for name in "ab":
+        (tmp_path / name).write_text("x")
+    os.mkfifo(tmp_path / "pipe")
+    tasks = [file_task(tmp_path / name, "x") for name in ("a", "b", "pipe")]
+    assert await run(tmp_path, *tasks) == (["ok", "ok", "failed"], 2)
