@@ -76,6 +76,7 @@ class Meter:
         self.done_bytes = 0  # includes what an earlier attempt delivered
         self.warnings: list[str] = []  # for the operator, once the transfer has succeeded
         self._sent_bytes = 0
+        self._timer: asyncio.TimerHandle | None = None
 
     def count(self, size: int) -> None:
         """Count bytes that do not cross the network."""
@@ -106,21 +107,20 @@ class Meter:
                 report((self._sent_bytes - sent_before) / (loop.time() - since))
             reported_bytes = min(reported_bytes, self.done_bytes)
 
-        def tick() -> None:
-            nonlocal timer
-            timer = loop.call_later(_REPORT_S, tick)
-            sample()
-
-        timer = loop.call_later(_REPORT_S, tick)
+        self._timer = loop.call_later(_REPORT_S, self._tick, sample)
         token = _current.set(self)
         try:
             yield
         finally:
             _current.reset(token)
-            timer.cancel()
+            self._timer.cancel()
         if reported_bytes >= 0:
             self.done_bytes = self.total_bytes
             sample()
+
+    def _tick(self, sample: Callable[[], None]) -> None:
+        self._timer = asyncio.get_running_loop().call_later(_REPORT_S, self._tick, sample)
+        sample()
 
 
 _current: ContextVar[Meter] = ContextVar("meter")

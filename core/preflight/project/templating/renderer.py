@@ -81,6 +81,10 @@ class Renderer:
         """Evaluate a ``when`` condition."""
         return compile_condition(condition, self._loop_names)(self.names)
 
+    def close(self) -> None:
+        """Release the names, which refer back to this renderer, without the garbage collector."""
+        self.names.clear()
+
     def _vars(self, scope: Scope) -> Names:
         if scope.outer is None:
             variables = scope.vars | scope.results if scope.results else scope.vars

@@ -7,6 +7,7 @@ parser and the renderer are imported on first use, because Jinja takes 0.1 s to 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import closing
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
@@ -26,12 +27,16 @@ def render(value: object, scope: Scope) -> object:
     ``true`` or ``false``, null is empty, and a list or map is JSON. ``secret:NAME`` becomes that
     secret. Raises :class:`PreflightError` with ``TEMPLATE_ERROR`` or ``SECRET_ERROR``.
     """
-    return _renderer(scope).value(value) if has_template(value) else value
+    if not has_template(value):
+        return value
+    with _renderer(scope) as renderer:
+        return renderer.value(value)
 
 
 def render_text(text: str, scope: Scope) -> str:
     """Render a template file, which may also use blocks, comments and a ``#jinja2:`` header."""
-    return _renderer(scope).text(text)
+    with _renderer(scope) as renderer:
+        return renderer.text(text)
 
 
 def evaluate_condition(when: str | bool | None, scope: Scope) -> bool:
@@ -41,7 +46,8 @@ def evaluate_condition(when: str | bool | None, scope: Scope) -> bool:
     """
     if when is None or isinstance(when, bool):
         return when is not False
-    return _renderer(scope).truth(when)
+    with _renderer(scope) as renderer:
+        return renderer.truth(when)
 
 
 def loop(
@@ -125,7 +131,7 @@ def _has_file_syntax(text: str) -> bool:
     return "{{" in text or "{%" in text or "{#" in text or text.startswith(HEADER)
 
 
-def _renderer(scope: Scope) -> Renderer:
+def _renderer(scope: Scope) -> closing[Renderer]:
     from preflight.project.templating.renderer import Renderer
 
-    return Renderer(scope)
+    return closing(Renderer(scope))

@@ -66,9 +66,7 @@ class Operation:
     outcome is unknown.
     """
 
-    def __init__(
-        self, token: str, on_stdout: Callable[[bytes], None], on_stderr: Callable[[bytes], None]
-    ) -> None:
+    def __init__(self, token: str) -> None:
         self.token = token
         self.pid = 0
         self.on_begin: Callable[[], None] = ignore
@@ -77,19 +75,15 @@ class Operation:
         self.has_printf = False
         self.started = asyncio.Event()
         self.ended = asyncio.Event()
-        self.out = MarkerParser(token, on_stdout, self._on_stdout_marker)
-        self.err = MarkerParser(token, on_stderr, self._on_stderr_marker)
         self._code: int | None = None
         self._err_ended = False
 
     def abandon(self) -> None:
         """End the operation because its shell has exited."""
-        self.out.close()
-        self.err.close()
         self.started.set()
         self.ended.set()
 
-    def _on_stdout_marker(self, fields: list[str]) -> None:
+    def on_stdout_marker(self, fields: list[str]) -> None:
         match fields:
             case ["S"]:
                 self.on_begin()
@@ -105,7 +99,7 @@ class Operation:
                 pass
         self._check_ended()
 
-    def _on_stderr_marker(self, _fields: list[str]) -> None:
+    def on_stderr_marker(self, _fields: list[str]) -> None:
         self._err_ended = True
         self._check_ended()
 
@@ -128,6 +122,8 @@ class WorkShell:
         """False once the shell has exited, or something has written to it between operations."""
         self._exited = False
         self._operation: Operation | None = None
+        self._out: MarkerParser | None = None
+        self._err: MarkerParser | None = None
 
     def begin(
         self,
@@ -136,33 +132,37 @@ class WorkShell:
         token: str = "",
     ) -> Operation:
         """Return a new operation that receives all output until it ends."""
-        self._operation = Operation(token or new_token(), on_stdout, on_stderr)
+        operation = self._operation = Operation(token or new_token())
+        self._out = MarkerParser(operation.token, on_stdout, operation.on_stdout_marker)
+        self._err = MarkerParser(operation.token, on_stderr, operation.on_stderr_marker)
         if self._exited:
-            self._operation.abandon()
-        return self._operation
+            operation.abandon()
+        return operation
 
     def detach(self) -> None:
         """Stop routing output. A shell whose operation has not ended cannot be reused."""
         if self._operation is not None and not self._operation.ended.is_set():
             self.usable = False
-        self._operation = None
+        self._operation = self._out = self._err = None
 
     def feed_stdout(self, data: bytes) -> None:
         """Process the next chunk of stdout."""
-        if self._operation is None:
+        if self._out is None:
             self.usable = False
         else:
-            self._operation.out.feed(data)
+            self._out.feed(data)
 
     def feed_stderr(self, data: bytes) -> None:
         """Process the next chunk of stderr."""
-        if self._operation is None:
+        if self._err is None:
             self.usable = False
         else:
-            self._operation.err.feed(data)
+            self._err.feed(data)
 
     def on_exit(self) -> None:
         self.usable, self._exited = False, True
+        for parser in filter(None, (self._out, self._err)):
+            parser.close()
         if self._operation is not None:
             self._operation.abandon()
 

@@ -360,6 +360,7 @@ class ControlShell:
         self._queued: list[str] | None = []
         self._replies: dict[str, list[KillResult]] = {}
         self._replied = asyncio.Event()
+        self._unregistered: dict[str, asyncio.TimerHandle] = {}
         self._heartbeat: asyncio.TimerHandle | None = None
         self.feed_stdout = MarkerParser(self._token, ignore, self._on_marker).feed
         self.feed_stderr = ignore
@@ -395,22 +396,25 @@ class ControlShell:
     @contextmanager
     def tracking(self, op: str, operation: Operation, delay_s: float) -> Generator[None]:
         """Register the operation once it has run for ``delay_s``, and unregister it afterwards."""
-        loop, registered = asyncio.get_running_loop(), False
-
-        def register() -> None:
-            nonlocal timer, registered
-            if registered := bool(operation.pid):
-                self.send(f"R {op} {operation.pid}")
-            else:
-                timer = loop.call_later(_REGISTER_S, register)
-
-        timer = loop.call_later(delay_s, register)
+        self._register_later(op, operation, delay_s)
         try:
             yield
         finally:
-            timer.cancel()
-            if registered:
+            if timer := self._unregistered.pop(op, None):
+                timer.cancel()
+            else:
                 self.send(f"E {op}")
+
+    def _register_later(self, op: str, operation: Operation, delay_s: float) -> None:
+        loop = asyncio.get_running_loop()
+        self._unregistered[op] = loop.call_later(delay_s, self._register, op, operation)
+
+    def _register(self, op: str, operation: Operation) -> None:
+        if operation.pid:
+            del self._unregistered[op]
+            self.send(f"R {op} {operation.pid}")
+        else:
+            self._register_later(op, operation, _REGISTER_S)
 
     async def kill(self, op: str, leader: int, *, within_s: float) -> KillResult | None:
         """Kill an operation's processes, or return ``None`` if there is no reply in time."""
