@@ -236,7 +236,7 @@ class Dependencies:
             return self._reject(task, scope, f"cannot render {param}: {error}")
         if not name or not isinstance(name, str):
             return None
-        path = Path(os.path.abspath(resolve_source(name, task.folders(self._playbook.parent))))
+        path = Path(os.path.abspath(resolve_source(name, task.folders(self._playbook))))
         if not packed.exists(path):
             return self._reject(task, scope, f"cannot add {path} to the bundle: no such file")
         if external := bundled_name(name):
@@ -285,7 +285,7 @@ class Dependencies:
 
         For a plugin, they must contain a slash, unless the name of the param marks a source.
         """
-        folders = [self._start] if is_plugin else task.folders(self._playbook.parent)
+        folders = [self._start] if is_plugin else task.folders(self._playbook)
         offline = replace(self._offline_scopes.of(task), item=scope.item)
         values = [self._try(partial(render, text, names)).value for names in (scope, offline)]
         for name in set(texts_in(values)):

@@ -195,6 +195,7 @@ class ModuleSet:
         self._discovery = discovery
         self._plugins = discovery.names
         self._pool = pool
+        self._requirements: dict[str, Requirements] = {}
 
     async def __aenter__(self) -> ModuleSet:
         await self._pool.__aenter__()
@@ -230,6 +231,11 @@ class ModuleSet:
 
     def requires(self, name: str) -> Requirements:
         """Return a module's requirements. Plugins decide for themselves where they can run."""
+        if name not in self._requirements:
+            self._requirements[name] = self._find_requirements(name)
+        return self._requirements[name]
+
+    def _find_requirements(self, name: str) -> Requirements:
         if self.is_plugin(name):
             plugin = self._discovery.get(name)
             return Requirements(

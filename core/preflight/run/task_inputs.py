@@ -90,7 +90,7 @@ class TaskInputs:
         """Return the path at which the module would look for a source now."""
         if self.module.executable is not None:
             return self.module.working_dir / os.path.expanduser(name)
-        return resolve_source(name, self.spec.folders(self._playbook.parent))
+        return resolve_source(name, self.spec.folders(self._playbook))
 
     def sources(self, args: Args) -> Iterator[tuple[str, str]]:
         """Yield the param and the name of each file or folder that the module may read."""

@@ -208,7 +208,7 @@ class TaskRun:
             module = ReadingModule(module, self._results)
         if spec.retries:
             module = RetryingModule(module, spec.retries)
-        folders = spec.folders(context.playbook.parent)
+        folders = spec.folders(context.playbook)
         ctx = TaskContext(
             target=context.target,
             task=spec.key,

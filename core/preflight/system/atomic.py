@@ -34,11 +34,11 @@ def atomic_open(path: Path, *, mode: int = 0o600, durable: bool = False) -> Gene
     special files such as ``/dev/stdout`` are written directly. With ``durable``, the new file
     survives a power cut.
     """
-    if path.exists() and not path.is_file():
+    if not os.path.isfile(path) and os.path.exists(path):
         with path.open("wb") as file:
             yield file
         return
-    destination = Path(os.path.realpath(path))
+    destination = Path(os.path.realpath(path)) if os.path.islink(path) else path
     temporary = destination.with_name(f".{destination.name}.{os.getpid()}")
     flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | BINARY
     try:
@@ -50,8 +50,9 @@ def atomic_open(path: Path, *, mode: int = 0o600, durable: bool = False) -> Gene
         with suppress(PermissionError):  # FAT, as on a USB stick, has no modes
             temporary.chmod(mode)
         replace(temporary, destination)
-    finally:
+    except BaseException:
         temporary.unlink(missing_ok=True)
+        raise
     if durable:
         sync_directory(destination.parent)
 

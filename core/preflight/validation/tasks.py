@@ -65,7 +65,7 @@ def known_param_problems(
             if not validated:
                 problems += [*_param_problems(task), *_partial_param_problems(task)]
             if runs and not (has_local_target and may_create_files):
-                problems += _missing_sources(task, playbook.path.parent)
+                problems += _missing_sources(task, playbook.path)
             may_create_files = may_create_files or BUILTINS[task.module].creates_files
             continue
         may_create_files = True
@@ -209,11 +209,11 @@ def _source_error(module: str, param: str, source: str, path: Path) -> str:
     return f"{source!r} was not found on this machine; looked for {path}{case_hint(path)}"
 
 
-def _missing_sources(task: TaskSpec, folder: Path) -> Iterator[Problem]:
+def _missing_sources(task: TaskSpec, playbook: Path) -> Iterator[Problem]:
     for name in BUILTINS[task.module].sources:
         source = task.params.get(name)
         if not source or not isinstance(source, str) or has_template(source):
             continue
-        path = resolve_source(source, task.folders(folder)).absolute()
+        path = resolve_source(source, task.folders(playbook)).absolute()
         if message := _source_error(task.module, name, source, path):
             yield task.problem(f"{name} {message}")

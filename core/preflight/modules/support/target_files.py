@@ -112,6 +112,8 @@ async def open_staging_beside(path: str, ctx: TaskContext) -> Tree:
 
 def has_leftover(state: PathState) -> bool:
     """Return whether an interrupted transfer to the inspected file has left its staging folder."""
+    if not any(state.staging_folders):
+        return False
     paths = ntpath if is_windows_path(state.real_path) else posixpath
     return staging_name(paths.basename(state.real_path)) in state.staging_folders
 

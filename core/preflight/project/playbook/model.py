@@ -193,14 +193,14 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         """Whether the task or an enclosing action runs in the background."""
         return self.background or any(action.background for action in self.actions)
 
-    def folders(self, playbook_folder: Path) -> list[Path]:
+    def folders(self, playbook: Path) -> list[Path]:
         """Return the controller directories to search for the task's source files.
 
         The task's own directory comes first, then those of its callers, and finally the project
         root, which was the working directory of Preflight 1.0.
         """
         files = tuple(step.file for step in (self, *self.actions))
-        return list(_source_folders(files, playbook_folder, project_of(playbook_folder)))
+        return list(_source_folders(files, playbook))
 
     def problem(self, message: str) -> Problem:
         """Return a problem located at this task."""
@@ -209,7 +209,8 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
 
 
 @lru_cache(maxsize=256)
-def _source_folders(files: tuple[Path, ...], *others: Path) -> tuple[Path, ...]:
+def _source_folders(files: tuple[Path, ...], playbook: Path) -> tuple[Path, ...]:
+    others = playbook.parent, project_of(playbook.parent)
     return tuple(dict.fromkeys([*(file.parent for file in files if file.name), *others]))
 
 

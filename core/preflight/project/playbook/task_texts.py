@@ -41,7 +41,7 @@ def read_template(task: TaskSpec, playbook: Playbook) -> tuple[Path, str] | None
     name = task.params.get("content_template")
     if not isinstance(name, str):
         return None
-    path = resolve_source(name, task.folders(playbook.path.parent))
+    path = resolve_source(name, task.folders(playbook.path))
     try:
         return path, decode(read_limited(path))
     except (OSError, ValueError):

@@ -196,9 +196,11 @@ def read_target_name(path: Path) -> str:
 @contextmanager
 def lock_state(path: Path) -> Generator[None]:
     """Create a state file's folder and lock it against other writers. Raises ``OSError``."""
-    with suppress(FileExistsError):
-        path.parent.mkdir(parents=True)
-    with file_lock(path.parent):
+    folder = path.parent
+    if not os.path.isdir(folder):
+        with suppress(FileExistsError):
+            folder.mkdir(parents=True)
+    with file_lock(folder):
         yield
 
 
