@@ -203,7 +203,6 @@ def lines(server: Sshd) -> None:
         ]
         (folder / "site.yml").write_text(json.dumps({"tasks": tasks}))
         env = os.environ | {"HOME": name, "PYTHONPATH": f"{ROOT}:{ROOT / 'core'}"}
-        command += ["--concurrency", "50"]
         subprocess.run(command, cwd=folder, env=env, stdout=subprocess.DEVNULL, check=True)
         (record,) = folder.glob(".preflight/runs/*/events.ndjson")
         events = [json.loads(line) for line in record.read_bytes().splitlines()]

@@ -165,7 +165,8 @@ def _write_project(job: Job, **options: object) -> None:
 
 def _ours(job: Job) -> list[str]:
     _write_project(job, ssh_config=False)
-    return [sys.executable, "-m", "preflight_tui", "--no-ui", "apply", "site.yml"]
+    parallel = ["--concurrency", "50"]  # like the peers
+    return [sys.executable, "-m", "preflight_tui", "--no-ui", "apply", "site.yml", *parallel]
 
 
 def _go(program: str, job: Job) -> list[str]:
