@@ -36,11 +36,13 @@ class BuiltinModules:
 
 
 async def run_tasks(
-    target: Target, folder: Path, *tasks: dict[str, object], dry_run: bool = False
+    target: Target, folder: Path, *tasks: dict[str, object], dry_run: bool = False, sink=None
 ) -> list[TaskFinished]:
     """Run tasks, each a module's name with its params, on a target that is not yet entered."""
     bus = Bus("run")
     seen = Recorder(bus)
+    if sink is not None:
+        bus.add_sink(sink)
 
     @asynccontextmanager
     async def open_modules(_target: str, _names: Scope) -> AsyncGenerator[BuiltinModules]:
@@ -63,6 +65,7 @@ async def run_tasks(
             module=str(module),
             params=params,
             barrier="barrier" in task,
+            for_each=task.get("for_each"),
             on_change=cast("list[str]", task.get("on_change", [])),
         )
         for number, task in enumerate(tasks)

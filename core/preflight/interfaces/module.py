@@ -376,6 +376,19 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     needs_restart: bool | None = None  # see CheckResult
     provisional: bool = False  # an earlier item may invalidate this check
 
+    @classmethod
+    def of_check(cls, index: int, outcome: CheckResult | PreflightError) -> ItemResult:
+        if isinstance(outcome, PreflightError):
+            return cls(index=index, failure=outcome)
+        return cls(
+            index=index,
+            needs_change=outcome.needs_change,
+            message=outcome.message,
+            changes=outcome.changes,
+            check=outcome,
+            needs_restart=outcome.needs_restart,
+        )
+
     @property
     def resources(self) -> Sequence[Resource]:
         """The resources that the check has named, even if it failed."""
@@ -395,15 +408,7 @@ async def run_item(
     """
     try:
         if method == "check":
-            check = await module.check(item.args, ctx)
-            result = ItemResult(
-                index=item.index,
-                needs_change=check.needs_change,
-                message=check.message,
-                changes=check.changes,
-                check=check,
-                needs_restart=check.needs_restart,
-            )
+            result = ItemResult.of_check(item.index, await module.check(item.args, ctx))
         else:
             applied = await module.apply(item.args, ctx)
             result = ItemResult(

@@ -15,6 +15,11 @@ from preflight.errors import PreflightError
 from preflight.interfaces.module import CheckResult, Module, TaskContext
 from preflight.interfaces.posix import hash_together
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, SHARES_SHELL, ExecResult
+from preflight.project.playbook.model import TaskSpec
+from preflight.run.context import TargetContext
+
+MAX_BATCH = 30
+"""Even if they are wasted, this many checks cost less than a round trip."""
 
 _TIMEOUT_S = 20.0  # for the whole batch, so one hanging check cannot block the others
 _MIN_SUFFIX_CHARS = 100  # a common suffix of this length is sent only once
@@ -39,7 +44,7 @@ class PreparedCheck(msgspec.Struct, frozen=True, kw_only=True):
     module: Module
     args: dict[str, object]
     ctx: TaskContext
-    secrets: dict[str, None]
+    secrets: dict[str, None] = {}
 
     async def check(self) -> CheckResult:
         return await self.module.check(self.args, self.ctx)
@@ -52,6 +57,19 @@ Check = Callable[[int, PreparedCheck], Awaitable[CheckResult]]
 async def check_directly(_: int, prepared: PreparedCheck) -> CheckResult:
     """Run a check without prefetching."""
     return await prepared.check()
+
+
+def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
+    """Return whether a task's checks may share a round trip with others."""
+    if (
+        spec.retries
+        or spec.read_only
+        or context.modules.is_plugin(spec.module)
+        or context.target.info.runtime_kind != "posix-shell"
+    ):
+        return False
+    batchable = context.modules.requires(spec.module).batchable
+    return batchable(spec.params) if callable(batchable) else batchable
 
 
 class _PendingExec:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 
 from msgspec.structs import replace
 
+from preflight.errors import PreflightError
 from preflight.interfaces.module import (
     Item,
     ItemResult,
@@ -17,6 +19,7 @@ from preflight.interfaces.module import (
     run_item,
 )
 from preflight.interfaces.resources import Resource, ResourceOrder
+from preflight.run.check_batching import MAX_BATCH, PreparedCheck, check_batch
 from preflight.run.locks import lock_resources
 
 _MAX_KEPT_STATES = 256  # each may hold the content of a small file
@@ -26,10 +29,14 @@ class ItemScheduler:
     """Runs the items of one loop through a module that takes them one at a time.
 
     An item's check is provisional if an earlier item may change one of its resources. Such an item
-    waits for the earlier one in the apply phase, and is then checked again.
+    waits for the earlier one in the apply phase, and is then checked again. ``batchable`` checks
+    share round trips.
     """
 
-    def __init__(self, context_for: Callable[[int], TaskContext], concurrency: int) -> None:
+    def __init__(
+        self, context_for: Callable[[int], TaskContext], concurrency: int, *, batchable: bool
+    ) -> None:
+        self._batchable = batchable
         self._context_for = context_for
         self._concurrency = concurrency
         self._order = ResourceOrder()
@@ -50,6 +57,11 @@ class ItemScheduler:
                 if ready := finished.pop(queue.popleft()):
                     report(self._schedule(ready))
 
+        while self._batchable and len(items) > 1:
+            results = await self._check_together(module, items[:MAX_BATCH])
+            self._batchable, items = bool(results), items[len(results) :]
+            for result in results:
+                collect(result)
         await self._run_all(
             items,
             lambda item: run_item(item, "check", module, self._context_for(item.index), collect),
@@ -75,6 +87,17 @@ class ItemScheduler:
             finished[item.index].set()
 
         await self._run_all(items, apply_in_order)
+
+    async def _check_together(self, module: Module, items: Sequence[Item]) -> list[ItemResult]:
+        """Return the results of one batch, or none if the items must be checked one by one."""
+        batch = [
+            PreparedCheck(module=module, args=item.args, ctx=self._context_for(item.index))
+            for item in items
+        ]
+        with suppress(PreflightError):  # each item then reports the target's failure
+            if outcomes := await check_batch(batch):
+                return list(map(ItemResult.of_check, (item.index for item in items), outcomes))
+        return []
 
     def _schedule(self, result: ItemResult) -> ItemResult:
         index, check = result.index, result.check

@@ -72,6 +72,7 @@ class LoopRun:
         end_output: Callable[[str], None],
         on_checked: Callable[[int, ItemResult], None],
         finished_items: Collection[int] = (),
+        batchable: bool = False,
     ) -> None:
         self._finished_items = frozenset(finished_items)
         self._on_checked = on_checked
@@ -84,7 +85,7 @@ class LoopRun:
         self._items = LoopItems(spec, scope)
         self._planned: dict[int, list[Change]] = {}
         self._planned_chars = 0
-        self._scheduler = ItemScheduler(self._context_for, spec.concurrency)
+        self._scheduler = ItemScheduler(self._context_for, spec.concurrency, batchable=batchable)
         self._last_progress = 0.0
         self._reported_count = -1
         self.statuses: list[Status | PendingStatus] = ["waiting"] * len(self._items)

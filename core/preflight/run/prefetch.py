@@ -14,12 +14,11 @@ from preflight.errors import PreflightError
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.check_batching import PreparedCheck, check_batch
+from preflight.run.check_batching import MAX_BATCH, PreparedCheck, can_batch, check_batch
 from preflight.run.context import TargetContext
 from preflight.run.task_run import TaskRun
 
 _MIN_BATCH = 3  # a small batch after a change, since more changes are likely
-_MAX_BATCH = 30  # even if wasted, this many checks cost less than a round trip
 
 
 class CheckPrefetcher:
@@ -29,8 +28,8 @@ class CheckPrefetcher:
         self._context = context
         self._plan = plan
         self._prefetched: dict[int, tuple[PreparedCheck, CheckResult]] = {}
-        self._batch_size = _MAX_BATCH
-        self._max_batch_size = _MAX_BATCH
+        self._batch_size = MAX_BATCH
+        self._max_batch_size = MAX_BATCH
         self._used = 0  # results of the last batch
         self._added: tuple[int, str] | None = None  # the last task checked, if it only adds a name
 
@@ -113,21 +112,9 @@ class CheckPrefetcher:
             yield position, prepared
 
     def _is_batchable(self, spec: TaskSpec) -> bool:
-        modules = self._context.modules
-        if (
-            spec.for_each is not None
-            or spec.timeout is not None
-            or spec.retries
-            or spec.barrier
-            or spec.throttle
-            or spec.reads
-            or spec.read_only
-            or modules.is_plugin(spec.module)
-            or self._context.target.info.runtime_kind != "posix-shell"
-        ):
-            return False
-        batchable = modules.requires(spec.module).batchable
-        return batchable(spec.params) if callable(batchable) else batchable
+        is_plain = spec.for_each is None and spec.timeout is None
+        must_wait = spec.barrier or spec.throttle or spec.reads
+        return is_plain and not must_wait and can_batch(spec, self._context)
 
 
 def _folded(name: str) -> str:

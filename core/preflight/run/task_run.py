@@ -29,7 +29,7 @@ from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.results import Result
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition, render, render_text
-from preflight.run.check_batching import Check, PreparedCheck, check_directly
+from preflight.run.check_batching import Check, PreparedCheck, can_batch, check_directly
 from preflight.run.context import TargetContext
 from preflight.run.dry_run import changed_paths, classify_failure
 from preflight.run.locks import lock_resources, machine_id
@@ -319,6 +319,7 @@ class TaskRun:
             end_output=end,
             finished_items=self._finished_items or (),
             on_checked=self._review.record_check,
+            batchable=can_batch(self._spec, self._context),
         )
         self._items, self.affected_paths = items, items.affected_paths
         with suppress(PreflightError):  # reported when the item runs

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from msgspec import structs
 
-from preflight.events import TaskFinished
-from preflight.run import check_batching, prefetch
+from preflight.events import ItemFinished, TaskFinished
+from preflight.run import check_batching, prefetch, task_run
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
 
@@ -146,7 +146,7 @@ async def test_prefetching_does_not_alter_events(
         results: list[list[TaskFinished]] = []
         for batch_size in (0, 15):
             monkeypatch.setattr(prefetch, "_MIN_BATCH", batch_size)
-            monkeypatch.setattr(prefetch, "_MAX_BATCH", batch_size)
+            monkeypatch.setattr(prefetch, "MAX_BATCH", batch_size)
             shutil.rmtree(root, ignore_errors=True)
             (root / "folder").mkdir(parents=True)
             (root / "file").write_text("x")
@@ -198,3 +198,70 @@ async def test_pipe_is_not_hashed_with_the_files(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     tasks = [file_task(tmp_path / name, "x") for name in ("a", "b", "pipe")]
     assert await run(tmp_path, *tasks) == (["ok", "ok", "failed"], 2)
+
+
+def file_loop(folder: Path, count: int) -> dict[str, object]:
+    return {**file_task(folder / "{{ item }}", "{{ item }}\n"), "for_each": list(range(count))}
+
+
+async def test_loop_items_share_scripts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    for number in range(62):
+        (tmp_path / str(number)).write_text(f"{number}\n")
+    assert await run(tmp_path, file_loop(tmp_path, 62)) == (["ok"], 3)
+    for number in (0, 29, 30, 61):
+        (tmp_path / str(number)).write_text("drift")
+    (finished,), _ = await outcomes(tmp_path, file_loop(tmp_path, 62))
+    assert finished.message == "4 changed, 58 ok"
+    assert all((tmp_path / str(number)).read_text() == f"{number}\n" for number in range(62))
+
+
+async def test_slow_batch_of_items_is_repeated_one_by_one(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", 0)
+    (tmp_path / "1").write_text("1\n")
+    (finished,), _ = await outcomes(tmp_path, file_loop(tmp_path, 3))
+    assert finished.message == "2 changed, 1 ok"
+
+
+@pytest.mark.parametrize("seed", range(4))
+async def test_batching_does_not_alter_item_events(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
+) -> None:
+    rng, root = random.Random(seed), tmp_path / "root"
+    names = ["file", "folder", "link", "new", "folder/new", "gone/new", "file/new", "folder/"]
+    path = f"{root}/{{{{ item.name }}}}"
+    params = [
+        {"file": {"dest": path, "content": "{{ item.text }}"}},
+        {"file": {"dest": path, "content": "x", "owner": "{{ item.owner }}"}},
+        {"file_line": {"path": path, "line": "{{ item.text }}"}},
+        {"directory": {"path": path, "ensure": "{{ item.ensure }}"}},
+        {"symlink": {"path": path, "to": "{{ item.text }}"}},
+        {"shell": {"cmd": "touch", "args": [path], "creates": path}},
+    ]
+    items = [
+        {
+            "name": rng.choice(names),
+            "text": rng.choice("xy"),
+            "owner": rng.choice([str(os.getuid()), "nobody-here"]),
+            "ensure": rng.choice(["present", "absent"]),
+        }
+        for _ in range(6)
+    ]
+
+    async def item_events(task: dict[str, object], can_batch) -> list[ItemFinished]:
+        monkeypatch.setattr(task_run, "can_batch", can_batch)
+        shutil.rmtree(root, ignore_errors=True)
+        (root / "folder").mkdir(parents=True)
+        (root / "file").write_text("x")
+        (root / "link").symlink_to("nowhere")
+        events, loop = [], {**task, "for_each": items}
+        await run_tasks(CountedTarget(), tmp_path, loop, dry_run=seed % 2 == 1, sink=events.append)
+        finished = (event for event in events if isinstance(event, ItemFinished))
+        return [structs.replace(event, seq=0, ts="") for event in finished]
+
+    for task in params:
+        expected = await item_events(task, lambda *_: False)
+        assert len(expected) == len(items)
+        assert await item_events(task, check_batching.can_batch) == expected
