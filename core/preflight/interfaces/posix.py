@@ -140,12 +140,26 @@ def owner_warnings(path: str, stderr: bytes) -> list[str]:
 # are repeated for their message if they fail. Only a failed write-back does not fail again.
 _STORE = """store() { LC_ALL=C sync "$1" || { ! flush "$1" || exit 95; }; }\n"""
 
+# A mount point can only be written in place. If that fails, its old content is put back.
+_OVERWRITE = r"""
+overwrite() (
+  backup=${temporary%.tmp}0.tmp
+  trap 'rm -f -- "$backup" "$temporary"' EXIT
+  umask 077
+  cat <"$path" >"$backup" || exit
+  cat <"$temporary" >"$path" && exit
+  cat <"$backup" >"$path" || die 'the write failed, and left this mount point incomplete'
+  exit 1
+)
+"""
+
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped
 # unless requested, another account's private file is refused, and any other new owner is reported.
 # Without a requested mode, GNU cp also copies the ACL and SELinux label.
 REPLACE = (
     FLUSH
     + _STORE
+    + _OVERWRITE
     + f"foreign='{OWNER_ERROR}' lost="
     + r"""
 store "$temporary"
@@ -170,7 +184,7 @@ chmod "${mode:-644}" "$temporary" || exit 92
 if ! mv -f -- "$temporary" "$path" 2>/dev/null &&
   ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
   case $error in
-    *busy*) cat <"$temporary" >"$path" && chmod "$mode" "$path" || exit 93; flush "$path"; lost= ;;
+    *busy*) overwrite && chmod "$mode" "$path" || exit 93; flush "$path"; lost= ;;
     *) printf '%s\n' "$error" >&2; exit 93 ;;
   esac
 fi

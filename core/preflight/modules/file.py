@@ -15,6 +15,8 @@ if its source is executable. If the source is private and the copy will not be, 
 unless you set `mode`. A file that holds a secret
 [needs a `mode`](../secrets.md#files-with-a-secret-in-them) too.
 
+As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
+
 Only root can keep the owner when it replaces another account's file. For any other login, the file
 becomes its own, with a warning.
 

@@ -10,10 +10,11 @@ import os
 import shutil
 import stat
 import sys
+import tempfile
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import BinaryIO
+from typing import IO, BinaryIO
 
 from preflight.interfaces.posix import OWNER_ERROR, owner_warning
 from preflight.interfaces.target import Sink
@@ -115,10 +116,23 @@ def _replace(temporary: str, destination: Path) -> None:
         if exc.errno != errno.EBUSY:
             raise
         # A mount point, like /etc/hosts in a container, can only be written in place.
-        with open(temporary, "rb") as source, destination.open("wb") as file:
-            shutil.copyfileobj(source, file)
-            _sync(file)
+        with tempfile.TemporaryFile(dir=destination.parent) as backup:
+            with destination.open("rb") as old:
+                shutil.copyfileobj(old, backup)
+            backup.seek(0)
+            try:
+                with open(temporary, "rb") as source:
+                    _overwrite(destination, source)
+            except OSError:
+                _overwrite(destination, backup)
+                raise
         shutil.copymode(temporary, destination)
+
+
+def _overwrite(destination: Path, source: IO[bytes]) -> None:
+    with destination.open("wb") as file:
+        shutil.copyfileobj(source, file)
+        _sync(file)
 
 
 def _copy_labels(destination: Path, temporary: str) -> None:
