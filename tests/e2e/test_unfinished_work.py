@@ -1,5 +1,6 @@
 """A later run never reports success for work that an earlier run left unfinished."""
 
+import json
 import signal
 
 import pytest
@@ -95,3 +96,67 @@ def test_retry_of_a_refused_plan_is_refused_again(site):
     site.playbook({"windows_feature": {"name": "TelnetClient"}})
     site.apply(code=3)
     site.run("retry", code=3)
+
+
+def half_written_loop(items, **keys):
+    """Each item writes its file in two steps, and ``b`` fails in between until ``fix`` exists."""
+    script = "f={{ item }}; echo part >$f; test $f != b || test -e fix || exit 1; echo done >>$f"
+    return {"name": "make", "for_each": items, **sh(script, creates="{{ item }}"), **keys}
+
+
+@pytest.mark.parametrize(
+    ("items", "command"),
+    [
+        ("abcz", ["apply", "site.yml"]),
+        ("zabc", ["apply", "site.yml", "--processes", "2"]),
+        ("cab", ["apply", "site.yml"]),
+        ("ac", ["apply", "site.yml"]),
+        ("zcba", ["retry"]),
+    ],
+)
+def test_failed_item_is_recognised_after_the_list_is_edited(site, items, command):
+    site.targets("one", "two")
+    site.playbook(half_written_loop([*"abc"], when="target.name == 'one'"))
+    for name in "acz":
+        site.write(name, "precious")
+    site.apply(code=1)
+    site.write("fix", "")
+    site.playbook(half_written_loop([*items], when="target.name == 'one'"))
+    site.run(*command)
+    assert [site.read(name) for name in "acz"] == ["precious"] * 3
+    assert site.read("b") == ("part\ndone\n" if "b" in items else "part\n")
+
+
+def test_item_that_the_failed_run_skipped_keeps_its_file(site):
+    site.playbook(half_written_loop([*"bz"], when="item == 'b'"))
+    site.write("z", "precious")
+    site.apply(code=1)
+    site.write("fix", "")
+    site.playbook(half_written_loop([*"bz"]))
+    site.apply()
+    assert (site.read("b"), site.read("z")) == ("part\ndone\n", "precious")
+
+
+def test_failed_item_stays_doubted_while_another_one_fails(site):
+    task = {"name": "make", **sh("echo try >>{{ item }}; test -e fix", creates="{{ item }}")}
+    for item in "ab":
+        site.playbook({**task, "for_each": [item]})
+        site.apply(code=1)
+    site.write("fix", "")
+    site.playbook({**task, "for_each": [*"ab"]})
+    site.apply()
+    assert (site.read("a"), site.read("b")) == ("try\n" * 2, "try\n" * 2)
+
+
+def test_state_without_doubted_items_goes_by_position(site):
+    """Earlier releases recorded only the indexes of the finished items."""
+    site.playbook(half_written_loop([*"ab"]))
+    site.apply(code=1)
+    (path,) = site.folder.glob(".preflight/state/*/*.json")
+    state = json.loads(path.read_text())
+    del state["tasks"]["make"]["partial"]["doubted_items"]
+    path.write_text(json.dumps(state))
+    site.write("a", "precious")
+    site.write("fix", "")
+    site.apply()
+    assert (site.read("a"), site.read("b")) == ("precious", "part\ndone\n")

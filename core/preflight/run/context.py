@@ -22,6 +22,7 @@ from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.run.output import EmitLines
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
+from preflight.run.state.files import PartialApply
 from preflight.run.task_basis import BasisDigests
 from preflight.run.task_inputs import ModuleInputs, VerifyFolder
 
@@ -52,10 +53,13 @@ class StateStore(Protocol):
     tracked_tasks: frozenset[str]
     """The keys of the tasks for which :meth:`before_change` has an effect."""
 
-    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
+    async def before_change(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
         """Durably record that ``task`` is about to make a change, if a later run must know.
 
-        ``items`` holds the digests of the loop items that need one, by index.
+        ``items`` holds the digests of the loop items that need one, by index, and ``paths`` those
+        of their ``creates`` paths.
         """
         ...
 
@@ -66,8 +70,8 @@ class StateStore(Protocol):
         """
         ...
 
-    async def unfinished(self, target: str) -> dict[str, list[int]]:
-        """Map the ``creates`` tasks that earlier runs left half applied to their finished items."""
+    async def unfinished(self, target: str) -> dict[str, PartialApply]:
+        """Return the ``creates`` tasks that earlier runs left half applied."""
         ...
 
 

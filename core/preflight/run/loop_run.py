@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Literal, NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
@@ -59,7 +59,7 @@ class LoopRun:
     """Runs the items of one task and tracks their :attr:`statuses`.
 
     :attr:`affected_paths` holds the paths that a dry run would change. ``on_checked`` receives
-    each successful check. ``finished_items`` succeeded in an earlier, unfinished run.
+    each successful check. ``is_doubted`` tells whether an earlier run left an item half applied.
     """
 
     def __init__(
@@ -71,10 +71,10 @@ class LoopRun:
         emit: Callable[[Event], None],
         end_output: Callable[[str], None],
         on_checked: Callable[[int, ItemResult], None],
-        finished_items: Collection[int] = (),
+        is_doubted: Callable[[int], bool] = lambda _index: False,
         batchable: bool = False,
     ) -> None:
-        self._finished_items = frozenset(finished_items)
+        self._is_doubted = is_doubted
         self._on_checked = on_checked
         self.refusal: ReviewError | None = None
         self._spec = spec
@@ -99,6 +99,11 @@ class LoopRun:
         return "due" in self.statuses
 
     @property
+    def due(self) -> list[int]:
+        """The indexes of the items that are still to be applied."""
+        return [index for index, status in enumerate(self.statuses) if status == "due"]
+
+    @property
     def needs_restart(self) -> bool | None:
         """Whether any item needs a restart, or ``None`` if none can tell."""
         return max((due for due in self._needs_restart.values() if due is not None), default=None)
@@ -109,6 +114,10 @@ class LoopRun:
         dry_run = self._ctx.dry_run
         counts = Counter(status_word(status, dry_run=dry_run) for status in self.statuses)
         return ", ".join(f"{count} {status}" for status, count in counts.items()) or "no items"
+
+    def args(self, index: int) -> Args:
+        """Render the params of an item that has been checked."""
+        return self._items.args(index)
 
     async def check(self, module: Module) -> None:
         """Check every item whose condition holds."""
@@ -124,9 +133,8 @@ class LoopRun:
 
     def skip_remaining(self, reason: Reason) -> None:
         """Skip all items that need a change, because the review does not allow it."""
-        for index, status in enumerate(self.statuses):
-            if status == "due":
-                self._finish_item(index, "skipped", reason=reason)
+        for index in self.due:
+            self._finish_item(index, "skipped", reason=reason)
 
     def cancel_remaining(self) -> bool:
         """Cancel all unfinished items, and return whether there were any."""
@@ -166,7 +174,7 @@ class LoopRun:
 
     def _context_for(self, index: int) -> TaskContext:
         ctx = self._ctx.for_item(index, render=self._items.renderer(index))
-        ctx.after_failure &= index not in self._finished_items
+        ctx.after_failure = self._is_doubted(index)
         return ctx
 
     def _windows(self, selected: PendingStatus) -> Iterator[list[Item]]:

@@ -47,6 +47,7 @@ from preflight.run.outcomes import Outcomes
 from preflight.run.prefetch import CheckPrefetcher
 from preflight.run.requirements import RequirementChecker
 from preflight.run.results import absent_results, with_earlier_changes
+from preflight.run.state.files import PartialApply
 from preflight.run.task_run import TaskRun
 from preflight.system.cancellation import unwrap_exception_group
 
@@ -308,9 +309,7 @@ class TargetRun:
         pending_paths: set[str] = set()
         prefetcher = CheckPrefetcher(target_context, self._plan)
         target_context.results.update(absent_results(self._plan.tasks, self._plan.earlier_statuses))
-        state, unfinished = target_context.state, self._plan.unfinished
-        if state and any("creates" in task.params for task in self._plan.tasks):
-            unfinished = await state.unfinished(self._name) | unfinished
+        unfinished = await self._unfinished_tasks(target_context)
 
         async def run(index: int, spec: TaskSpec) -> None:
             task_context = await self._claim_triggers(spec, target_context)
@@ -322,7 +321,7 @@ class TargetRun:
                 index,
                 pending_paths=pending_paths,
                 check=check,
-                finished_items=unfinished.get(spec.key),
+                earlier=unfinished.get(spec.key),
             )
             status = self._skip_if_blocked(task_run, spec)
             if spec.barrier:
@@ -355,6 +354,16 @@ class TargetRun:
                 background = BackgroundTasks(group, target_context.modules)
                 for index, spec in enumerate(self._plan.tasks):
                     await background.run(spec, partial(run, index, spec))
+
+    async def _unfinished_tasks(self, context: TargetContext) -> dict[str, PartialApply]:
+        """Return the tasks left half applied, according to the state or to the retried run."""
+        retried = {
+            key: PartialApply(creates="", finished_items=items)
+            for key, items in self._plan.unfinished.items()
+        }
+        if not (context.state and any("creates" in task.params for task in self._plan.tasks)):
+            return retried
+        return retried | await context.state.unfinished(self._name)
 
     async def _claim_triggers(self, spec: TaskSpec, context: TargetContext) -> TargetContext:
         """Note whether a handler is due, and add its earlier causes to the results it reads."""

@@ -37,6 +37,7 @@ from preflight.run.loop_items import first_args, loop_values
 from preflight.run.loop_run import FailedApply, LoopRun
 from preflight.run.results import CommandModule, ReadingModule, TaskResults
 from preflight.run.retries import RetryingModule
+from preflight.run.state.files import PartialApply
 from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.task_inputs import TaskInputs
 from preflight.run.task_report import TaskReport
@@ -44,13 +45,15 @@ from preflight.run.task_review import ReviewError, TaskReview
 
 _log = logging.getLogger(__name__)
 
+_CREATES_PARAMS = ("creates", "working_dir", "dest")  # a relative path depends on the last two
+
 
 class TaskRun:
     """One execution of a task, which always emits exactly one ``task_finished`` event.
 
     In a dry run, ``pending_paths`` holds the paths that earlier tasks would change, and
     :attr:`affected_paths` those of this task. :attr:`refusal_reason` is set if a review blocks the
-    change. ``finished_items`` is not ``None`` if an earlier run left the task half applied.
+    change. ``earlier`` is set if an earlier run left the task half applied.
     """
 
     def __init__(
@@ -61,9 +64,9 @@ class TaskRun:
         *,
         pending_paths: Collection[str] = (),
         check: Check = check_directly,
-        finished_items: Collection[int] | None = None,
+        earlier: PartialApply | None = None,
     ) -> None:
-        self._finished_items = finished_items
+        self._earlier = earlier
         self._check = check
         self._secrets: dict[str, None] = {}
         self._param_secrets: dict[str, None] = {}
@@ -228,7 +231,7 @@ class TaskRun:
             run_has_secrets=context.has_secrets,
             review_notes=context.review_notes if context.review else None,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
-            after_failure=self._finished_items is not None,
+            after_failure=self._earlier is not None,
             on_changed=self.report.note_change,
             on_picture=context.on_picture,
             on_result=self._results.record,
@@ -317,7 +320,7 @@ class TaskRun:
             ctx,
             emit=emit,
             end_output=end,
-            finished_items=self._finished_items or (),
+            is_doubted=self._is_doubted,
             on_checked=self._review.record_check,
             batchable=can_batch(self._spec, self._context),
         )
@@ -352,8 +355,8 @@ class TaskRun:
         """Enforce the review and update the state. Call this before every change."""
         await self._review.authorize()
         if self._context.state is not None:
-            target, items = self._context.target.name, self._due_items()
-            await self._context.state.before_change(target, self._spec.key, items)
+            target, items, paths = self._context.target.name, self._due_items(), self._due_paths()
+            await self._context.state.before_change(target, self._spec.key, items, paths)
         bases, basis = self._context.bases, self.report.basis
         self.report.started("apply", bases and basis and bases.claims(self._inputs, basis, args))
 
@@ -363,8 +366,26 @@ class TaskRun:
         if self._items is None or digests is None or not self._spec.register:
             return {}
         values = loop_values(self._spec, self._scope)
-        due = (index for index, status in enumerate(self._items.statuses) if status == "due")
-        return {index: digests.of_value(values[index]) for index in due}
+        return {index: digests.of_value(values[index]) for index in self._items.due}
+
+    def _due_paths(self) -> dict[int, str]:
+        """Return the digests of the ``creates`` paths of the loop items that need a change."""
+        if self._items is None or "creates" not in self._spec.params:
+            return {}
+        return {index: self._path_digest(self._items.args(index)) for index in self._items.due}
+
+    def _is_doubted(self, index: int) -> bool:
+        """Return whether the earlier run may have left a loop item half applied."""
+        if self._earlier is None or self._items is None:
+            return False
+        if self._earlier.doubted_items is None:
+            return index not in self._earlier.finished_items
+        return self._path_digest(self._items.args(index)) in self._earlier.doubted_items
+
+    def _path_digest(self, args: Args) -> str:
+        """Identify an item by its ``creates`` path, which survives edits of the list."""
+        digests, path = self._context.digests, [args.get(name) for name in _CREATES_PARAMS]
+        return digests.of_value(path) if digests else ""
 
     async def _detect_change(self, failures: Iterable[FailedApply]) -> None:
         """Check again after a failure, if a later run must know whether the target has changed."""

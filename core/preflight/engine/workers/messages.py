@@ -93,6 +93,7 @@ class Call(_Message, frozen=True, kw_only=True, tag="call"):
     task: str = ""
     limit: int = 0
     items: tuple[tuple[int, str], ...] = ()
+    paths: tuple[tuple[int, str], ...] = ()
 
 
 class Reply(_Message, frozen=True, kw_only=True, tag="reply"):

@@ -140,7 +140,8 @@ class RemoteTargetRun(TargetRun):
                 return await barriers.take_turn(self._name, call.task, call.limit)
             case "before_change" if state and call.task in self._running:  # else it was cancelled
                 self._allowed_to_change.add(call.task)
-                return await state.before_change(self._name, call.task, dict(call.items))
+                items, paths = dict(call.items), dict(call.paths)
+                return await state.before_change(self._name, call.task, items, paths)
             case "claim" if state:
                 return await state.claim(self._name, call.task)
             case "unfinished" if state:

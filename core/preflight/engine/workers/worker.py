@@ -17,6 +17,8 @@ import traceback
 from collections.abc import Callable, Iterator, Mapping
 from typing import BinaryIO, NoReturn, cast
 
+import msgspec
+
 from preflight.control import RunControl
 from preflight.engine.workers.messages import (
     Begin,
@@ -41,6 +43,7 @@ from preflight.events.bus import Bus
 from preflight.plugins.trace import WireTrace
 from preflight.run.barriers import Stage
 from preflight.run.limiter import Slot
+from preflight.run.state.files import PartialApply
 from preflight.run.target_run import TargetRun
 from preflight.system.processes import kill_all
 
@@ -133,16 +136,24 @@ class _MainProcess:
         if future is not None and not future.done():
             future.set_result(reply.result)
 
-    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
+    async def before_change(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
         if task in self.tracked_tasks:
-            pairs = tuple(items.items())
-            await self._ask(Call(method="before_change", target=target, task=task, items=pairs))
+            call = Call(
+                method="before_change",
+                target=target,
+                task=task,
+                items=tuple(items.items()),
+                paths=tuple(paths.items()),
+            )
+            await self._ask(call)
 
     async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
         return cast("dict[str, list[str]] | None", await self.call("claim", target, handler))
 
-    async def unfinished(self, target: str) -> dict[str, list[int]]:
-        return cast("dict[str, list[int]]", await self.call("unfinished", target))
+    async def unfinished(self, target: str) -> dict[str, PartialApply]:
+        return msgspec.convert(await self.call("unfinished", target), dict[str, PartialApply])
 
 
 class _RemoteScheduler:

@@ -31,13 +31,15 @@ _REDACTED = b"[redacted]"
 class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     """A command that did not succeed, so its ``creates`` path may be incomplete.
 
-    ``creates`` is the digest of that param as written. ``finished_items`` are loop indexes.
-    ``owner`` identifies the run that started the command, until the command ends.
+    ``creates`` is the digest of that param as written. ``owner`` identifies the run that started
+    the command, until the command ends. In a loop, ``doubted_items`` holds the digests of the paths
+    that may be incomplete. Without them, that is true of all but the indexes in ``finished_items``.
     """
 
     creates: str
     finished_items: list[int]
     owner: str = ""
+    doubted_items: list[str] | None = None
 
 
 class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

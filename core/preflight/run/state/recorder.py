@@ -69,6 +69,8 @@ class _Progress:
     maybe_changed: set[str] = field(default_factory=set[str])
     warnings: set[str] = field(default_factory=set[str])
     finished_items: dict[str, list[int]] = field(default_factory=dict[str, list[int]])
+    doubted_items: dict[str, dict[int, str]] = field(default_factory=dict[str, dict[int, str]])
+    """For each ``creates`` loop, the digests of the paths that are still to be made, by index."""
     in_progress: set[str] = field(default_factory=set[str])
     """The ``creates`` tasks that this run is applying."""
     inherited: dict[str, PartialApply] = field(default_factory=dict[str, PartialApply])
@@ -85,6 +87,12 @@ class _Progress:
                 self.triggers.add((handler, trigger.cause))
                 self.maybe_changed.add(trigger.cause)
                 self.due.add(handler)
+
+    def doubt(self, task: str, paths: Mapping[int, str]) -> None:
+        """Doubt the ``paths`` of a loop. Earlier doubts about other paths get unused indexes."""
+        earlier = self.inherited.get(task)
+        others = set((earlier and earlier.doubted_items) or ()).difference(paths.values())
+        self.doubted_items[task] = {**dict(enumerate(sorted(others), -len(others))), **paths}
 
     def items(self, handler: str, cause: str) -> list[str]:
         """Return the digests of the loop items whose change the handler has yet to see."""
@@ -144,6 +152,7 @@ class StateRecorder:
             if event.task in self._creates and event.status in ("ok", "changed"):
                 progress = self._progress[event.target]
                 progress.finished_items.setdefault(event.task, []).append(event.index)
+                progress.doubted_items.get(event.task, {}).pop(event.index, "")
                 if event.task in progress.in_progress:
                     self._save(event.target)  # at once, or a kill would repeat the item
         elif isinstance(event, TaskFinished):
@@ -154,8 +163,8 @@ class StateRecorder:
             self._save(event.target)
             del self._progress[event.target]
 
-    async def unfinished(self, target: str) -> dict[str, list[int]]:
-        """Map the ``creates`` tasks that earlier runs left half applied to their finished items."""
+    async def unfinished(self, target: str) -> dict[str, PartialApply]:
+        """Return the ``creates`` tasks that earlier runs left half applied."""
         try:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
@@ -166,12 +175,16 @@ class StateRecorder:
             for key, partial in (*failed.items(), *state.in_progress.items())
             if partial.creates == self._creates.get(key) and not self._is_alive(partial.owner)
         }
-        return {key: partial.finished_items for key, partial in inherited.items()}
+        return dict(inherited)
 
-    async def before_change(self, target: str, task: str, items: Mapping[int, str]) -> None:
+    async def before_change(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
         """Return once the task's triggers and its in-progress mark, if any, are on disk."""
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
+        if paths:
+            progress.doubt(task, paths)
         handlers = {
             handler
             for handler in self._handlers.by_cause.get(task, ())
@@ -251,7 +264,13 @@ class StateRecorder:
 
     def _snapshot(self, task: str, progress: _Progress, owner: str = "") -> PartialApply:
         finished = list(progress.finished_items.get(task, ()))
-        return PartialApply(creates=self._creates[task], finished_items=finished, owner=owner)
+        doubted = progress.doubted_items.get(task)
+        return PartialApply(
+            creates=self._creates[task],
+            finished_items=finished,
+            owner=owner,
+            doubted_items=None if doubted is None else list(doubted.copy().values()),
+        )
 
     def _is_alive(self, owner: str) -> bool:
         return bool(owner) and self._is_active(owner.partition("/")[0])
