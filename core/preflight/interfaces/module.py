@@ -145,6 +145,7 @@ class TaskContext:
     run_builtin: RunBuiltin = _no_builtins
     # Adds an item's source for a destination to a review; raises if it has changed since then.
     bind_source: Callable[[int, str, Path], Awaitable[None]] = _no_review
+    on_warning: Callable[[str], None] | None = None  # if set, replaces the reporting of warnings
     batch_exec: BatchExec | None = None  # set while checks share a round trip
     batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
 
@@ -161,6 +162,9 @@ class TaskContext:
 
         Targets share a warning if its text is equal, so leave out PIDs and temporary names.
         """
+        if self.on_warning is not None:
+            self.on_warning(message)
+            return
         self.emit(
             Diagnostic(target=self.target.name, task=self.task, level="warning", summary=message)
         )

@@ -18,7 +18,7 @@ from preflight.interfaces.module import (
     TaskContext,
     run_item,
 )
-from preflight.interfaces.resources import Resource, ResourceOrder
+from preflight.interfaces.resources import COMMAND, Resource, ResourceOrder, path_resource
 from preflight.run.check_batching import MAX_BATCH, PreparedCheck, check_batch
 from preflight.run.locks import lock_resources
 
@@ -37,6 +37,7 @@ class ItemScheduler:
         self, context_for: Callable[[int], TaskContext], concurrency: int, *, batchable: bool
     ) -> None:
         self._batchable = batchable
+        self._has_applied = False
         self._context_for = context_for
         self._concurrency = concurrency
         self._order = ResourceOrder()
@@ -48,14 +49,16 @@ class ItemScheduler:
         """Check ``items``. A result that names resources is reported after all earlier ones."""
         queue = deque(item.index for item in items)
         finished: dict[int, ItemResult | None] = {}
+        copies = {item.index: item for item in items if item.args.get("remote_src")}
 
         def collect(result: ItemResult) -> None:
-            finished[result.index] = result if result.resources else None
-            if not result.resources:
+            is_ordered = result.resources or result.index in copies
+            finished[result.index] = result if is_ordered else None
+            if not is_ordered:
                 report(result)
             while queue and queue[0] in finished:
                 if ready := finished.pop(queue.popleft()):
-                    report(self._schedule(ready))
+                    report(self._schedule(ready, copies.get(ready.index)))
 
         while self._batchable and len(items) > 1:
             results = await self._check_together(module, items[:MAX_BATCH])
@@ -79,7 +82,12 @@ class ItemScheduler:
             ctx = self._context_for(item.index)
             resources = self._resources.pop(item.index, ())
             async with lock_resources(ctx.machine, resources, ctx.note) as contended:
-                if predecessors:
+                # An earlier command may have made this item's path as well.
+                is_guarded = "creates" in item.args and any(
+                    kind == COMMAND for kind, *_ in resources
+                )
+                is_stale, self._has_applied = is_guarded and self._has_applied, True
+                if predecessors or is_stale:
                     await _recheck_and_apply(item, module, ctx, report)
                 else:
                     ctx.checked_state = None if contended else self._states.pop(item.index, None)
@@ -99,12 +107,20 @@ class ItemScheduler:
                 return list(map(ItemResult.of_check, (item.index for item in items), outcomes))
         return []
 
-    def _schedule(self, result: ItemResult) -> ItemResult:
+    def _path_param(self, item: Item | None, name: str) -> Sequence[Resource]:
+        if item is None or not isinstance(path := item.args.get(name), str):
+            return ()
+        windows = self._context_for(item.index).target.info.runtime_kind == "windows-powershell"
+        return [path_resource(path, windows=windows)]
+
+    def _schedule(self, result: ItemResult, copy: Item | None) -> ItemResult:
+        """Order an item. A ``copy`` reads its ``remote_src``, which may not exist yet."""
         index, check = result.index, result.check
-        predecessors = self._order.predecessors(result.resources)
+        resources = result.resources or self._path_param(copy, "dest")
+        predecessors = self._order.predecessors([*resources, *self._path_param(copy, "remote_src")])
         if predecessors or result.needs_change:
-            self._order.add(index, result.resources)
-            self._resources[index] = result.resources
+            self._order.add(index, resources)
+            self._resources[index] = resources
         if predecessors:
             self._predecessors[index] = predecessors
         elif (

@@ -70,12 +70,16 @@ class CheckPrefetcher:
         upcoming = dict(self._upcoming(index, count, prepared.ctx)) if count else {}
         if not upcoming:
             return await prepared.check()
+        warned: set[int] = set()
+        for position, check in upcoming.items():
+            # The result may become stale, so a check that warns is repeated in its turn.
+            check.ctx.on_warning = lambda _message, position=position: warned.add(position)
         outcomes = await check_batch([prepared, *upcoming.values()])
         if outcomes is None:
             self._batch_size = self._max_batch_size = 0
             return await prepared.check()
         for position, check, outcome in zip(upcoming, upcoming.values(), outcomes[1:], strict=True):
-            if isinstance(outcome, CheckResult):
+            if isinstance(outcome, CheckResult) and position not in warned:
                 self._prefetched[position] = check, outcome
         if isinstance(outcomes[0], PreflightError):
             raise outcomes[0]

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from msgspec import structs
 
-from preflight.events import ItemFinished, TaskFinished
+from preflight.events import Diagnostic, ItemFinished, TaskFinished, TaskOutput
 from preflight.run import check_batching, prefetch, task_run
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
@@ -265,3 +265,30 @@ async def test_batching_does_not_alter_item_events(
         expected = await item_events(task, lambda *_: False)
         assert len(expected) == len(items)
         assert await item_events(task, check_batching.can_batch) == expected
+
+
+async def test_discarded_check_does_not_warn(tmp_path: Path) -> None:
+    path, missing, events = tmp_path / "a", tmp_path / "missing", []
+    modes = [{"file": {"dest": str(file), "mode": "0600"}} for file in (path, missing)]
+    await run_tasks(CountedTarget(), tmp_path, file_task(path, "x"), *modes, sink=events.append)
+    assert [event.task for event in events if isinstance(event, Diagnostic)] == ["2"]
+    assert [event.task for event in events if isinstance(event, TaskOutput)] == ["2"]
+
+
+@pytest.mark.parametrize("old", ["old", None])
+async def test_item_waits_for_the_one_that_writes_its_source(tmp_path: Path, old) -> None:
+    (tmp_path / "a").write_text("new")
+    for name in "bcd" if old else ():
+        (tmp_path / name).write_text(old)
+    copy = {"remote_src": f"{tmp_path}/{{{{ item[0] }}}}", "dest": f"{tmp_path}/{{{{ item[1] }}}}"}
+    loop = {"file": copy, "for_each": ["ab", "bc", "cd"]}
+    assert (await run(tmp_path, loop, dry_run=True))[0] == ["changed"]
+    assert (await run(tmp_path, loop))[0] == ["changed"]
+    assert [(tmp_path / name).read_text() for name in "bcd"] == ["new"] * 3
+
+
+async def test_item_never_runs_once_an_earlier_one_has_made_its_path(tmp_path: Path) -> None:
+    script = "echo {{ item }} | tee a >b"
+    task = {"script": script, "creates": "{{ item }}", "working_dir": str(tmp_path)}
+    (finished,), _ = await outcomes(tmp_path, {"shell": task, "for_each": ["a", "b"]})
+    assert (finished.message, (tmp_path / "b").read_text()) == ("1 changed, 1 ok", "a\n")
