@@ -37,7 +37,6 @@ class ItemScheduler:
         self, context_for: Callable[[int], TaskContext], concurrency: int, *, batchable: bool
     ) -> None:
         self._batchable = batchable
-        self._has_applied = False
         self._context_for = context_for
         self._concurrency = concurrency
         self._order = ResourceOrder()
@@ -82,12 +81,9 @@ class ItemScheduler:
             ctx = self._context_for(item.index)
             resources = self._resources.pop(item.index, ())
             async with lock_resources(ctx.machine, resources, ctx.note) as contended:
+                is_command = any(kind == COMMAND for kind, *_ in resources)
                 # An earlier command may have made this item's path as well.
-                is_guarded = "creates" in item.args and any(
-                    kind == COMMAND for kind, *_ in resources
-                )
-                is_stale, self._has_applied = is_guarded and self._has_applied, True
-                if predecessors or is_stale:
+                if predecessors or (is_command and "creates" in item.args):
                     await _recheck_and_apply(item, module, ctx, report)
                 else:
                     ctx.checked_state = None if contended else self._states.pop(item.index, None)

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from msgspec import structs
 
+from preflight.errors import TargetError
 from preflight.events import Diagnostic, ItemFinished, TaskFinished, TaskOutput
 from preflight.run import check_batching, prefetch, task_run
 from tests.support.builtin_run import run_tasks
@@ -292,3 +293,16 @@ async def test_item_never_runs_once_an_earlier_one_has_made_its_path(tmp_path: P
     task = {"script": script, "creates": "{{ item }}", "working_dir": str(tmp_path)}
     (finished,), _ = await outcomes(tmp_path, {"shell": task, "for_each": ["a", "b"]})
     assert (finished.message, (tmp_path / "b").read_text()) == ("1 changed, 1 ok", "a\n")
+
+
+async def test_every_item_reports_the_failure_of_its_batch(tmp_path: Path) -> None:
+    class BrokenTarget(CountedTarget):
+        async def exec(self, script, **options):
+            if str(tmp_path) in script:
+                raise TargetError("the shell is gone")
+            return await super().exec(script, **options)
+
+    events = []
+    await run_tasks(BrokenTarget(), tmp_path, file_loop(tmp_path, 3), sink=events.append)
+    items = [(event.status, event.error) for event in events if isinstance(event, ItemFinished)]
+    assert items == [("failed", "the shell is gone")] * 3
