@@ -137,7 +137,7 @@ def test_item_that_the_failed_run_skipped_keeps_its_file(site):
     assert (site.read("b"), site.read("z")) == ("part\ndone\n", "precious")
 
 
-def test_failed_item_stays_doubted_while_another_one_fails(site):
+def test_failed_item_stays_incomplete_while_another_one_fails(site):
     task = {"name": "make", **sh("echo try >>{{ item }}; test -e fix", creates="{{ item }}")}
     for item in "ab":
         site.playbook({**task, "for_each": [item]})
@@ -148,13 +148,13 @@ def test_failed_item_stays_doubted_while_another_one_fails(site):
     assert (site.read("a"), site.read("b")) == ("try\n" * 2, "try\n" * 2)
 
 
-def test_state_without_doubted_items_goes_by_position(site):
+def test_state_without_incomplete_paths_goes_by_position(site):
     """Earlier releases recorded only the indexes of the finished items."""
     site.playbook(half_written_loop([*"ab"]))
     site.apply(code=1)
     (path,) = site.folder.glob(".preflight/state/*/*.json")
     state = json.loads(path.read_text())
-    del state["tasks"]["make"]["partial"]["doubted_items"]
+    del state["tasks"]["make"]["partial"]["incomplete_paths"]
     path.write_text(json.dumps(state))
     site.write("a", "precious")
     site.write("fix", "")

@@ -59,7 +59,7 @@ class LoopRun:
     """Runs the items of one task and tracks their :attr:`statuses`.
 
     :attr:`affected_paths` holds the paths that a dry run would change. ``on_checked`` receives
-    each successful check. ``is_doubted`` tells whether an earlier run left an item half applied.
+    each successful check. ``is_incomplete`` tells whether an earlier run left an item half applied.
     """
 
     def __init__(
@@ -71,10 +71,10 @@ class LoopRun:
         emit: Callable[[Event], None],
         end_output: Callable[[str], None],
         on_checked: Callable[[int, ItemResult], None],
-        is_doubted: Callable[[int], bool] = lambda _index: False,
+        is_incomplete: Callable[[int], bool] = lambda _index: False,
         batchable: bool = False,
     ) -> None:
-        self._is_doubted = is_doubted
+        self._is_incomplete = is_incomplete
         self._on_checked = on_checked
         self.refusal: ReviewError | None = None
         self._spec = spec
@@ -174,7 +174,7 @@ class LoopRun:
 
     def _context_for(self, index: int) -> TaskContext:
         ctx = self._ctx.for_item(index, render=self._items.renderer(index))
-        ctx.after_failure = self._is_doubted(index)
+        ctx.after_failure = self._is_incomplete(index)
         return ctx
 
     def _windows(self, selected: PendingStatus) -> Iterator[list[Item]]:

@@ -320,7 +320,7 @@ class TaskRun:
             ctx,
             emit=emit,
             end_output=end,
-            is_doubted=self._is_doubted,
+            is_incomplete=self._is_incomplete,
             on_checked=self._review.record_check,
             batchable=can_batch(self._spec, self._context),
         )
@@ -374,13 +374,13 @@ class TaskRun:
             return {}
         return {index: self._path_digest(self._items.args(index)) for index in self._items.due}
 
-    def _is_doubted(self, index: int) -> bool:
+    def _is_incomplete(self, index: int) -> bool:
         """Return whether the earlier run may have left a loop item half applied."""
         if self._earlier is None or self._items is None:
             return False
-        if self._earlier.doubted_items is None:
+        if self._earlier.incomplete_paths is None:
             return index not in self._earlier.finished_items
-        return self._path_digest(self._items.args(index)) in self._earlier.doubted_items
+        return self._path_digest(self._items.args(index)) in self._earlier.incomplete_paths
 
     def _path_digest(self, args: Args) -> str:
         """Identify an item by its ``creates`` path, which survives edits of the list."""

@@ -32,14 +32,14 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     """A command that did not succeed, so its ``creates`` path may be incomplete.
 
     ``creates`` is the digest of that param as written. ``owner`` identifies the run that started
-    the command, until the command ends. In a loop, ``doubted_items`` holds the digests of the paths
-    that may be incomplete. Without them, that is true of all but the indexes in ``finished_items``.
+    the command, until the command ends. In a loop, ``incomplete_paths`` holds the digests of the
+    paths to make again. Without it, all items but the indexes in ``finished_items`` run again.
     """
 
     creates: str
     finished_items: list[int]
     owner: str = ""
-    doubted_items: list[str] | None = None
+    incomplete_paths: list[str] | None = None
 
 
 class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

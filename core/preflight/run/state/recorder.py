@@ -69,7 +69,7 @@ class _Progress:
     maybe_changed: set[str] = field(default_factory=set[str])
     warnings: set[str] = field(default_factory=set[str])
     finished_items: dict[str, list[int]] = field(default_factory=dict[str, list[int]])
-    doubted_items: dict[str, dict[int, str]] = field(default_factory=dict[str, dict[int, str]])
+    incomplete_paths: dict[str, dict[int, str]] = field(default_factory=dict[str, dict[int, str]])
     """For each ``creates`` loop, the digests of the paths that are still to be made, by index."""
     in_progress: set[str] = field(default_factory=set[str])
     """The ``creates`` tasks that this run is applying."""
@@ -88,11 +88,11 @@ class _Progress:
                 self.maybe_changed.add(trigger.cause)
                 self.due.add(handler)
 
-    def doubt(self, task: str, paths: Mapping[int, str]) -> None:
-        """Doubt the ``paths`` of a loop. Earlier doubts about other paths get unused indexes."""
+    def mark_incomplete(self, task: str, paths: Mapping[int, str]) -> None:
+        """Record a loop's ``paths``. Those left by earlier runs get negative indexes."""
         earlier = self.inherited.get(task)
-        others = set((earlier and earlier.doubted_items) or ()).difference(paths.values())
-        self.doubted_items[task] = {**dict(enumerate(sorted(others), -len(others))), **paths}
+        others = set((earlier and earlier.incomplete_paths) or ()).difference(paths.values())
+        self.incomplete_paths[task] = {**dict(enumerate(sorted(others), -len(others))), **paths}
 
     def items(self, handler: str, cause: str) -> list[str]:
         """Return the digests of the loop items whose change the handler has yet to see."""
@@ -152,7 +152,7 @@ class StateRecorder:
             if event.task in self._creates and event.status in ("ok", "changed"):
                 progress = self._progress[event.target]
                 progress.finished_items.setdefault(event.task, []).append(event.index)
-                progress.doubted_items.get(event.task, {}).pop(event.index, "")
+                progress.incomplete_paths.get(event.task, {}).pop(event.index, "")
                 if event.task in progress.in_progress:
                     self._save(event.target)  # at once, or a kill would repeat the item
         elif isinstance(event, TaskFinished):
@@ -184,7 +184,7 @@ class StateRecorder:
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
         if paths:
-            progress.doubt(task, paths)
+            progress.mark_incomplete(task, paths)
         handlers = {
             handler
             for handler in self._handlers.by_cause.get(task, ())
@@ -264,12 +264,12 @@ class StateRecorder:
 
     def _snapshot(self, task: str, progress: _Progress, owner: str = "") -> PartialApply:
         finished = list(progress.finished_items.get(task, ()))
-        doubted = progress.doubted_items.get(task)
+        paths = progress.incomplete_paths.get(task)
         return PartialApply(
             creates=self._creates[task],
             finished_items=finished,
             owner=owner,
-            doubted_items=None if doubted is None else list(doubted.copy().values()),
+            incomplete_paths=None if paths is None else list(paths.copy().values()),
         )
 
     def _is_alive(self, owner: str) -> bool:
