@@ -27,10 +27,10 @@ from preflight.events.history import (
     History,
     create_run_folder,
     list_runs,
-    new_run_id,
     prune,
     record_order,
     runs_folder,
+    unused_run_id,
 )
 from preflight.events.last_seen import LastSeenRecorder
 from preflight.plan.secrets import login_secrets
@@ -69,7 +69,7 @@ class Engine:
             raise ConfigError("--trace-wire needs a single process: omit --cluster")
         self._prepared = prepared
         self._request = request
-        self.run_id = request.run_id or new_run_id()
+        self.run_id = request.run_id or unused_run_id(project)
         self.bus = Bus(self.run_id)
         self.control = RunControl(self.bus)
         if debug_log.is_enabled():

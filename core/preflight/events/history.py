@@ -228,3 +228,10 @@ def prune(project: Path, keep: int) -> None:
 def new_run_id() -> str:
     """Return a sortable id: the UTC time followed by a random suffix."""
     return time.strftime("%Y%m%d-%H%M%S-", time.gmtime()) + secrets.token_hex(2)
+
+
+def unused_run_id(project: Path) -> str:
+    """Return a new id that no run has. Two runs of one second can draw the same suffix."""
+    while os.path.exists(runs_folder(project) / (run_id := new_run_id())):
+        pass
+    return run_id
