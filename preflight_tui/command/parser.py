@@ -13,7 +13,7 @@ from preflight.errors import EXIT_USAGE
 from preflight.project.parsing.suggest import did_you_mean
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
-from preflight_tui.command.spelling import SpellingError, spell_out
+from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
 from preflight_tui.views.wording import join_truncated
 
 _MAX_LISTED = 5  # commands named in an error message
@@ -88,11 +88,7 @@ def parse(argv: list[str], prog: str) -> Namespace:
     args.argv = [*leading, *rest]
     _, unknown = parser.parse_known_args(rest, args)
     if unknown:
-        other_commands = [name for name in COMMANDS if name != path]
-        hint = did_you_mean(unknown[0].partition("=")[0], [*parser.options, *other_commands])
-        parser.error(
-            _foreign_flag_error(unknown) or f"unrecognized arguments: {' '.join(unknown)}{hint}"
-        )
+        parser.error(_unknown_arguments_error(unknown, path, parser))
     if getattr(args, "output", None) == "tui":  # a console's engine receives this too
         args.output = None
         args.no_ui = args.engine_ready_fd >= 0
@@ -188,6 +184,16 @@ def _format_usage(action: Action) -> str:
 
 def _import_command(command: Command) -> _CommandModule:
     return cast("_CommandModule", importlib.import_module(f"{__package__}.{command.module}"))
+
+
+def _unknown_arguments_error(unknown: Sequence[str], command: str, parser: Parser) -> str:
+    """Return the most helpful message for arguments that a command does not have."""
+    word = unknown[0].partition("=")[0]
+    if message := ansible_hint(word, command) or _foreign_flag_error(unknown):
+        return message
+    other_commands = [name for name in COMMANDS if name != command]
+    hint = did_you_mean(word, [*parser.options, *other_commands])
+    return f"unrecognized arguments: {' '.join(unknown)}{hint}"
 
 
 def _foreign_flag_error(unknown: Sequence[str]) -> str:

@@ -45,6 +45,18 @@ _ONE_DASH_HINTS = {
     "-var": "did you mean '--var'?",
     "-var-file": "set each variable with --var",
 }
+# Ansible's flags that no command has, and what replaces them where a playbook is run.
+_ANSIBLE_HINTS = {
+    ("-l",): "choose targets with --target",
+    ("-i", "--inventory"): "the inventory is in preflight.yml, which can name Ansible's file",
+    ("-f", "--forks"): "did you mean '--concurrency'?",
+    ("-D", "--diff"): "'check' shows diffs, and so does 'apply -v'",
+    ("--syntax-check",): "'validate PLAYBOOK' checks a playbook without contacting a target",
+    ("--list-hosts", "--list-tags", "--list-tasks"): "'plan PLAYBOOK' lists targets and tasks",
+    ("-b",): "write 'become: true' in the playbook",
+    ("-K", "--ask-become-pass"): "write 'become: {password: secret:NAME}' in the playbook",
+    ("-u", "--user"): "set 'username' in the inventory",
+}
 # These flags keep the abbreviations that a newer flag of the command would make ambiguous.
 _PREFERRED_FLAGS = {
     "apply": ("--bundle",),
@@ -95,6 +107,16 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) ->
         if flag in flags and flags[flag].nargs == REMAINDER:
             break
     return spelled
+
+
+def ansible_hint(word: str, command: str) -> str:
+    """Return what to write instead of a flag of ``ansible-playbook``, or an empty string."""
+    if command not in ("apply", "check"):
+        return ""
+    for flags, hint in _ANSIBLE_HINTS.items():
+        if word in flags:
+            return f"{word} is not a flag here: {hint}"
+    return ""
 
 
 def _expand(word: str, flags: Collection[str], preferred: Collection[str]) -> str:

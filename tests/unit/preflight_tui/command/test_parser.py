@@ -82,7 +82,7 @@ def test_console_is_the_default() -> None:
         (["apply", "p.yml", "--nonsense"], "--nonsense"),
         (["secret", "encrypt", "x", "--from-stdin", "--from-file", "f"], "mutually exclusive"),
         (["apply", "p.yml", "--tags", ""], "--tags: is empty: to run all tasks, omit it"),
-        (["check", "p.yml", "--diff"], "unrecognized arguments: --diff (see"),
+        (["check", "p.yml", "--diff"], "--diff is not a flag here: 'check' shows diffs"),
         (["frobnicate"], "frobnicate"),
         (["plugin"], "list, info, verify"),
         (["aply"], "did you mean 'apply'?"),

@@ -108,6 +108,13 @@ def test_no_abbreviation_lifts_a_safeguard(flags_by_command):
         ("action fetch --up", "--update"),
         ("apply p.yml -target=lobby", "did you mean '--target'?"),
         ("apply p.yml -exclude=lobby", "name the targets to include with --target"),
+        ("apply p.yml -l lobby", "-l is not a flag here: choose targets with --target"),
+        ("check -i hosts.ini p.yml", "the inventory is in preflight.yml"),
+        ("apply p.yml --forks=5", "did you mean '--concurrency'?"),
+        ("check p.yml --diff", "'check' shows diffs"),
+        ("apply p.yml --syntax-check", "'validate PLAYBOOK'"),
+        ("apply p.yml --list-tasks", "'plan PLAYBOOK'"),
+        ("apply p.yml -K", "become: {password: secret:NAME}"),
         ("apply p.yml --sec x=hunter22", "--sec could match --secret-var, --secret-identity"),
     ],
 )
