@@ -56,8 +56,9 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
         return wrong_password(user)
     if wrong or _PASSWORD_REQUIRED.search(text):
         message = (
-            f"sudo requires a password to become {user}: set become.password (with --become, "
-            "add --secret-var become_password), or allow it without one (NOPASSWD)"
+            f"sudo requires a password to become {user}: set become.password in the playbook, "
+            "or allow it without one (NOPASSWD). Without a playbook, as in exec --become, "
+            "add --secret-var become_password"
         )
         return TargetError(message, Reason.SUDO_PASSWORD_REQUIRED)
     if _MISSING.search(text):
