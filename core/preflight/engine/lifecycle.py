@@ -49,7 +49,12 @@ from preflight.run.state.triggers import abandoned_triggers
 from preflight.run.target.target_run import TargetRun
 from preflight.run.task.task_report import task_sources
 from preflight.secrets.usage import decrypt_plan_secrets
-from preflight.secrets.whole_playbook import mask_playbook_secrets, readable_secrets, whole_plans
+from preflight.secrets.whole_playbook import (
+    mask_playbook_secrets,
+    readable_secrets,
+    remember_secrets,
+    whole_plans,
+)
 
 if TYPE_CHECKING:
     from preflight.engine.workers.pool import WorkerPool
@@ -104,6 +109,8 @@ class Engine:
         self._trace = WireTrace(request.trace_wire, emit=self.bus.emit, mask=self.bus.mask)
         self.folder = create_run_folder(project, request.run_id, prefix=id_prefix)
         self.run_id = self.bus.run_id = self.folder.name
+        if not request.bundle:
+            remember_secrets(vault)
 
         self._warnings: list[str] = [str(warning) for warning in prepared.warnings()]
         if not_masked:

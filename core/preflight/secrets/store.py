@@ -22,6 +22,7 @@ from preflight.project.inventory.loader import find_project
 from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.root import CONFIG_NAME
 from preflight.project.settings import SecretsConfig
+from preflight.secrets import former
 from preflight.secrets.config_editor import set_value
 from preflight.secrets.identities import is_key, public_keys
 from preflight.secrets.prompts import Ask
@@ -85,7 +86,7 @@ class SecretStore:
                 _check_not_empty(name, data)
             file = entry.file if entry is not None else self._unused_file(name)
             path = resolve_path(self.folder, file)
-            replace_file(path, encrypt(data, new_recipients))
+            self._replace_value(path, data, encrypt(data, new_recipients))
             changes: dict[tuple[str, ...], object] = {("recipients",): new_recipients}
             if default_identity:
                 changes = {("identity",): default_identity, **changes}
@@ -109,7 +110,7 @@ class SecretStore:
                 entries.get(name) == self.vault.entries[name]
                 and self._current_value(name) == original
             ):
-                replace_file(self.vault.path(name), encrypted)
+                self._replace_value(self.vault.path(name), data, encrypted)
                 return name
             number = 2
             while f"{name}-{number}" in entries:
@@ -119,6 +120,12 @@ class SecretStore:
             replace_file(self.folder / file, encrypted)
             self._update_config({("entries", new_name): {"file": file}})
             return new_name
+
+    def _replace_value(self, path: Path, value: bytes, encrypted: bytes) -> None:
+        """Write a secret's file. If it held another value, keep that for masking."""
+        if path.is_file() and self.vault.without_prompts().try_read(path) != value:
+            former.keep_copy(path, self.folder / former.SHARED)
+        replace_file(path, encrypted)
 
     def check_writable(self, name: str) -> None:
         """Raise now if :meth:`change` would fail, so that no edit is lost."""

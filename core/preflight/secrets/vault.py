@@ -7,12 +7,13 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
-from preflight.errors import PreflightError
+from preflight.errors import ConfigError, PreflightError
 from preflight.events import debug_log
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.settings import SecretFile, SecretsConfig
 from preflight.project.templating.scope import SECRET_NAME
+from preflight.secrets import former
 from preflight.secrets.identities import (
     Key,
     is_key,
@@ -81,8 +82,13 @@ class Vault:
 
     @property
     def has_secrets(self) -> bool:
-        """Whether the project or the command line defines any secret."""
-        return bool(self.entries or self._variables)
+        """Whether the project or the command line defines any secret, or the project once did."""
+        return bool(self.entries or self._variables or self.former_files())
+
+    def former_files(self) -> list[Path]:
+        """Return the encrypted files with former values of the project's secrets."""
+        folders = (self.folder / former.SHARED, self.folder / former.LOCAL)
+        return [path for folder in folders for path in former.copies_in(folder)]
 
     def __getstate__(self) -> dict[str, object]:
         """Pickle the decrypted secrets and the unlocked key, since a worker cannot prompt."""
@@ -158,6 +164,18 @@ class Vault:
             if text.encode() != plaintext:  # plugins receive binary secrets in base64
                 self._hide(b64encode(plaintext).decode())
         return self._decrypted[name]
+
+    def try_read(self, path: Path) -> bytes | None:
+        """Decrypt any file, without masking it. Return ``None`` if that fails."""
+        try:
+            data = read_limited(path, _MAX_ENCRYPTED_BYTES)
+            keys = self.keys()
+        except (OSError, ConfigError, PreflightError):
+            return None
+        try:
+            return pyrage.decrypt(normalize_age(data), keys)
+        except (OSError, pyrage.DecryptError):
+            return None
 
     def decrypt(self, name: str, data: bytes) -> bytes:
         """Decrypt the content of an entry's file."""

@@ -6,7 +6,7 @@ run cannot do without. This file finds everything that the playbook could name, 
 text and the variables that it mentions. If a name is computed, that is every secret of the project.
 
 Another playbook may have put the project's other secrets there. They are masked too, if that
-needs no passphrase.
+needs no passphrase, and so are the former values of all (:mod:`preflight.secrets.former`).
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from preflight.project.playbook.task_texts import TaskTexts, read_template
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
 from preflight.project.templating.derived import DERIVING_FILTERS, DerivedSecrets
 from preflight.project.templating.scope import REFERENCE, has_template
+from preflight.secrets import former
 from preflight.secrets.usage import (
     literal_secret_names,
     may_reference_secret,
@@ -33,6 +34,7 @@ from preflight.secrets.usage import (
     used_names,
 )
 from preflight.secrets.vault import Vault
+from preflight.system.paths import ensure_private_directory
 
 _COMPUTED_CALL = re.compile(r"""\bsecret\((?!\s*("[^"]*"|'[^']*')\s*\))""")
 _TEMPLATE_PARAM = "content_template"
@@ -77,13 +79,28 @@ def mask_playbook_secrets(
 
 
 def readable_secrets(vault: Vault) -> list[str]:
-    """Return the project's text secrets that can be decrypted without asking anything."""
+    """Return the project's text secrets, current and former, that decrypt without a prompt."""
     quiet = vault.without_prompts()
     texts: list[str] = []
     for name in vault.entries:
         with suppress(ConfigError, PreflightError):
             texts.append(quiet.find(name) or "")
-    return texts
+    for path in vault.former_files():
+        with suppress(UnicodeDecodeError):
+            texts.append((quiet.try_read(path) or b"").decode())
+    return [text for text in dict.fromkeys(texts) if text]
+
+
+def remember_secrets(vault: Vault) -> None:
+    """Keep a copy of each value that is new to this controller, if the disk allows."""
+    quiet, folder = vault.without_prompts(), vault.folder / former.LOCAL
+    known = {quiet.try_read(path) for path in former.copies_in(folder)}
+    for file in map(vault.path, vault.entries):
+        value = quiet.try_read(file)
+        if value is not None and value not in known:
+            with suppress(OSError):
+                ensure_private_directory(folder)
+                former.keep_copy(file, folder)
 
 
 def _possible_names(strings: Collection[str], known: Collection[str]) -> set[str]:

@@ -2,8 +2,10 @@
 
 import getpass
 import json
+import shutil
 
 import pytest
+import yaml
 
 from tests.support.command import preflight
 from tests.support.secret_project import encrypt, make_project
@@ -117,3 +119,27 @@ def test_a_secret_that_another_playbook_wrote_is_masked(site, tmp_path):
     assert (checked.code, printed.code) == (0, 0)
     assert "id=******" in printed.out
     assert leaks(site, checked, printed) == {}
+
+
+@pytest.mark.parametrize("later", ["changed", "removed"])
+def test_a_former_value_on_a_target_is_masked(site, tmp_path, later):
+    path = tmp_path / "out/player.ini"
+    write(site, [{"file": {"dest": str(path), "content": f"id={SECRET}\n", "mode": "0644"}}])
+    assert preflight(site, "apply", "p.yml").code == 0
+    if later == "changed":
+        shutil.rmtree(site / ".preflight")  # as on a colleague's machine
+        (tmp_path / "new").write_text("Seal-Tok-88")
+        assert preflight(site, "secret", "encrypt", "token", "--from-file", "../new").code == 0
+    else:
+        config = yaml.safe_load((site / "preflight.yml").read_text())
+        del config["secrets"]["entries"]
+        (site / "preflight.yml").write_text(json.dumps(config))
+        shutil.rmtree(site / "secrets")
+    show = {"shell": {"script": f"cat {path} >&2; exit 1"}}
+    write(site, [{"file": {"dest": str(path), "content": "id=none\n"}}], health=[show])
+    commands = [f"exec -t here -- cat {path}", "health p.yml"]
+    outcomes = [preflight(site, *command.split()) for command in commands]
+    assert ["id=******" in outcome.out for outcome in outcomes] == [True] * 2
+    replaced = preflight(site, "check", "p.yml", "--output", "json")
+    assert "old content hidden" in replaced.out
+    assert leaks(site, *outcomes, replaced) == {}

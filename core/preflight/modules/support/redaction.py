@@ -1,8 +1,8 @@
 """Keep secrets out of diffs, including those that masking does not know.
 
-Masking knows only the current secrets, not one that a task wrote before it was rotated or dropped
-from the playbook. A file's content is therefore hidden if the file is private. Other free text,
-such as a cron job, has no mode to go by: its old value is hidden in any project with secrets.
+A task may have written a secret whose value this controller has never seen, or has no key for.
+A file's content is therefore hidden if the file is private. Other free text, such as a cron job,
+has no mode to go by: its old value is hidden in any project that has or had secrets.
 """
 
 from __future__ import annotations
