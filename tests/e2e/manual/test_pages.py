@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import platform
 import re
+from shlex import quote
 
 import pytest
 
@@ -43,9 +44,6 @@ EXCLUDED = {
     r"uv tool install \.": "already run to set up the sandbox",
     r"python -m preflight_tui\S+\.(page|module_reference)": "modifies the checkout",
     r"python (tests/bench/|-m tests\.bench\.).*": "slow benchmark",
-    r"preflight plugin verify PATH( --params ('.*/srv/x.*'|params.yml --strict))?": (
-        "takes 10 s: run once, with the params of write-a-plugin.md"
-    ),
     r"preflight(-tui)? (--no-ui|exec|plan|validate)": "incomplete command",
 }
 """Patterns of commands that are not run, with the reason."""
@@ -58,8 +56,6 @@ SUBSTITUTIONS = {
     "/runs/ID": "/runs/*",
     "new NAME": "new mine",
     "action info NAME": "action info preflight/linux-browser",
-    "info NAME": "info motd",
-    "verify PATH": "verify plugins/preflight-plugin-motd",
     "TARGET": "lobby",
     "COMMAND": "apply",
 }
@@ -88,6 +84,7 @@ EXPECTED_OUTPUT = {
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
     "preflight replay": r"tasks 3 changed; exit 0\n$",
     "preflight plugin info motd": r"status +ready\n",
+    "preflight plugin info pjlink": r"status +ready\n",
 }
 """Patterns for output that a page describes in prose."""
 
@@ -122,6 +119,7 @@ MUSEUM_PAGES = {
     f"docs/guides/{name}.md" for name in ("one-off-commands", "update-films", "video-player")
 }
 ADD_FILM = "mkdir -p films /srv/films && echo film >films/day.mp4"
+MOTD = dict(files("docs/plugins/write-a-plugin.md"))["preflight-plugin-motd"]
 
 SETUP = {
     **dict.fromkeys(MUSEUM_PAGES, ADD_FILM),
@@ -144,6 +142,9 @@ SETUP = {
         echo "tasks: [{shell: {cmd: test, args: [-e, $PWD/fixed]}}]" >site.yml &&
         ! preflight apply site.yml --waves 1 && touch fixed""",
     "docs/plugins/write-a-plugin.md": "mkdir plugins && mv preflight-plugin-* plugins",
+    "docs/plugins/verify.md": f"""
+        mkdir plugins && printf %s {quote(MOTD)} >plugins/preflight-plugin-motd &&
+        chmod 755 plugins/*""",
 }
 """Setup that a page assumes, in addition to ``PLAYBOOK`` and a local target."""
 

@@ -1,4 +1,4 @@
-"""Plugin schemas in ``plugin info``, the manual and ``validate``."""
+"""Plugin schemas in ``plugin info`` and ``validate``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from preflight_tui.views.schema_fields import fields_of
 from tests.support.command import preflight
 
 ROOT = Path(__file__).parents[3]
-EXAMPLES = ("marker_file", "signage_sync", "slow_probe")
 
 
 @pytest.fixture
@@ -39,18 +38,31 @@ def test_info_shows_params_as_a_table(project: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("name", EXAMPLES)
-def test_json_schema_matches_the_manual(project: Path, name: str) -> None:
+PARAMS = {
+    "marker_file": [
+        ("path", "string", True, "", "1 or more characters"),
+        ("content", "string", False, '""', ""),
+    ],
+    "signage_sync": [
+        ("source", "string", True, "", "1 or more characters"),
+        ("dest", "string", True, "", "1 or more characters"),
+    ],
+    "slow_probe": [
+        ("seconds", "number", False, "30", "0 to 3600"),
+        ("mode", "string", False, '"polite"', 'one of "polite", "late", "stubborn"'),
+    ],
+}
+
+
+@pytest.mark.parametrize("name", PARAMS)
+def test_json_schema_describes_every_param(project: Path, name: str) -> None:
     shown = preflight(project, "plugin", "info", name, "--output", "json")
-    schema = json.loads(shown.out)["plugins"][0]["params_schema"]
-    rows = [
-        f"| `{name}` | `{field.name}` | {field.type} | {'yes' if field.required else 'no'} "
-        f"| {field.default} | {field.constraint} | {field.description} |"
-        for field in fields_of(schema)
-    ]
-    page = (ROOT / "docs/plugins/write-a-plugin.md").read_text()
-    assert [line for line in page.splitlines() if line.startswith(f"| `{name}` | `")] == rows
-    assert all(field.description for field in fields_of(schema))
+    fields = fields_of(json.loads(shown.out)["plugins"][0]["params_schema"])
+    assert [
+        (field.name, field.type, field.required, field.default, field.constraint)
+        for field in fields
+    ] == PARAMS[name]
+    assert all(field.description for field in fields)
 
 
 def test_unusable_plugin_file_is_reported_with_a_hint(project: Path) -> None:
@@ -165,4 +177,4 @@ def test_finds_plugins_in_the_working_directory(project: Path) -> None:
         project / "plugins", "plugin", "list", "--plugin-dir", ".", "--plugin-dir-only"
     )
     assert shown.code == 0
-    assert shown.out.count(f"{project}/plugins/preflight-plugin-") == len((*EXAMPLES, "pjlink"))
+    assert shown.out.count(f"{project}/plugins/preflight-plugin-") == len((*PARAMS, "pjlink"))

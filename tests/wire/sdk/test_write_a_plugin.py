@@ -1,4 +1,4 @@
-"""Run every code block in docs/plugins/write-a-plugin.md."""
+"""Run the examples of the pages for plugin authors. tests/e2e/manual runs their commands."""
 
 from __future__ import annotations
 
@@ -11,12 +11,15 @@ from pathlib import Path
 import pytest
 import yaml
 
-from preflight_sdk.testing import Harness, load
+from preflight_sdk import RunResult
+from preflight_sdk.testing import FakeTarget, Harness, load
 from tests.support.fake_host import FakeHost
 from tests.wire.sdk.conftest import PLUGINS
 
-DOC = PLUGINS.parent / "docs/plugins/write-a-plugin.md"
-BLOCKS = re.findall(r"^```(\w*)(?: (\w+)=(\S+))?\n(.*?)^```$", DOC.read_text("utf-8"), re.M | re.S)
+DOCS = PLUGINS.parent / "docs/plugins"
+PAGES = ("write-a-plugin", "sdk", "verify", "share-a-plugin", "protocol")
+TEXT = "".join((DOCS / f"{name}.md").read_text("utf-8") for name in PAGES)
+BLOCKS = re.findall(r"^```(\w*)(?: (\w+)=(\S+))?\n(.*?)^```$", TEXT, re.M | re.S)
 
 
 def blocks(language: str) -> list[tuple[str, str]]:
@@ -26,27 +29,36 @@ def blocks(language: str) -> list[tuple[str, str]]:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """The page's files, with the SDK beside them and nothing installed."""
+    """The pages' files, with the SDK beside them and nothing installed."""
     shutil.copytree(
         PLUGINS / "preflight_sdk",
         tmp_path / "preflight_sdk",
         ignore=shutil.ignore_patterns("__pycache__"),
     )
     for name, text in blocks("python"):
-        (tmp_path / name).write_text(text, encoding="utf-8")
-        (tmp_path / name).chmod(0o755)
+        if name:
+            (tmp_path / name).write_text(text, encoding="utf-8")
+            (tmp_path / name).chmod(0o755)
     return tmp_path
 
 
-def test_every_block_is_covered() -> None:
-    languages = [kind for kind, _, _, _ in BLOCKS]
-    assert sorted(languages) == ["python"] * 8 + ["sh", "wire", "yaml"]
-    assert len(languages) * 2 == DOC.read_text("utf-8").count("```")
-    assert all(name for name, _ in blocks("python"))
+def test_every_python_example_is_run() -> None:
+    assert len(BLOCKS) * 2 == TEXT.count("```")
+    assert [name for name, text in blocks("python") if not text.startswith("# /// script")] == [
+        "preflight-plugin-motd",
+        "preflight-plugin-running",
+        "preflight-plugin-banner",
+        "preflight-plugin-film",
+        "preflight-plugin-patient",
+        "preflight-plugin-absent",
+        "test_motd.py",
+        "test_more.py",
+        "own_files.py",
+    ]
 
 
 def test_shell_commands_succeed_with_a_python_that_has_no_sdk(tmp_path: Path) -> None:
-    ((_, script),) = blocks("sh")
+    _, script = blocks("sh")[0]
     plugin = tmp_path / "plugins" / "preflight-plugin-motd"
     plugin.parent.mkdir()
     plugin.write_text(dict(blocks("python"))[plugin.name], encoding="utf-8")
@@ -83,7 +95,7 @@ def test_tests_on_the_page_pass(
 
 
 def test_task_names_the_plugin_on_the_page() -> None:
-    ((_, text),) = blocks("yaml")
+    _, text = blocks("yaml")[0]
     (task,) = yaml.safe_load(text)["tasks"]
     assert f"preflight-plugin-{task['module']}" in [name for name, _ in blocks("python")]
     assert set(task["params"]) == {"text"}
@@ -118,3 +130,23 @@ def test_film_is_fetched_once_for_each_version(folder: Path) -> None:
     assert install() == b"one"
     (folder / "latest").write_text("v2")
     assert install() == b"two"
+
+
+def test_own_files_are_found_from_another_folder(folder: Path) -> None:
+    files = folder / "preflight-plugin-logo.files"
+    files.mkdir()
+    (files / "logo.png").write_bytes(b"picture")
+    assert Path.cwd() != folder
+    assert load(folder / "own_files.py").LOGO == b"picture"
+
+
+@pytest.mark.parametrize(
+    ("plugin", "call"), [("Running", "apply"), ("Absent", "check"), ("Absent", "apply")]
+)
+def test_failed_command_fails_the_example(folder: Path, plugin: str, call: str) -> None:
+    target = FakeTarget()
+    target.on_run("", RunResult(stderr="no way", exit_code=1))
+    module = load(folder / f"preflight-plugin-{plugin.lower()}")
+    harness = Harness(getattr(module, plugin), target)
+    outcome = getattr(harness, call)({"service": "player", "path": "/a"})
+    assert outcome.error == "the command ended with exit code 1: no way"
