@@ -17,12 +17,13 @@ from msgspec.structs import replace
 from preflight.control import RunControl
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
-from preflight.interfaces.effects import Touch
+from preflight.interfaces.effects import Guard, Touch
 from preflight.interfaces.module import Args, Module, Requirements, TaskContext
 from preflight.interfaces.sources import DIGESTS, source_digest
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.by_runtime import WITH_DEVICES
+from preflight.modules.support.effects import plugin_effects
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become
@@ -151,6 +152,16 @@ def plugin_digests(prepared: Prepared) -> dict[str, str]:
     return {name: _plugin_digest(path)[:16] for name, path in paths.items() if path is not None}
 
 
+def task_guards(prepared: Prepared) -> dict[str, Guard]:
+    """Return the guards of a playbook's tasks as they are written, by key."""
+    inputs_of = cache(partial(module_inputs, discovery=prepared.discovery, configs={}))
+    guards: dict[str, Guard] = {}
+    for task in prepared.playbook.tasks:
+        if (guard := inputs_of(task.module).effects(task.params).guard) is not None:
+            guards[task.key] = guard
+    return guards
+
+
 def _plugin_digest(path: Path) -> str:
     digest, files = source_digest(path), own_digests(path)
     return hashlib.sha256(canonical_json([digest, files])).hexdigest() if files else digest
@@ -171,6 +182,7 @@ def module_inputs(
         working_dir=working_dir,
         config=configs.get(name, {}),
         own_digests=partial(own_digests, plugin.path),
+        effects=plugin_effects,
     )
 
 
@@ -183,11 +195,9 @@ def builtin_inputs(name: str) -> ModuleInputs:
         builtin.templates,
         is_command=builtin.is_command,
         waits=builtin.waits,
-        edits_lines=builtin.edits_lines,
         check_sources=builtin.check_sources,
         effects=builtin.effects,
         intent=builtin.intent,
-        claims=builtin.claims,
         list_paths=_list_paths,
     )
 

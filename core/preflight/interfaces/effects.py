@@ -1,9 +1,21 @@
 """What a task reads, writes and deletes, and the one rule for when two tasks overlap.
 
-A built-in module derives :class:`Effects` from a task's params, so they are known without a target,
-and also if the check fails. A check adds the names under which the target knows the same things,
-such as a path with its links resolved. :func:`overlaps` is the rule. :class:`EffectIndex` applies
-it to many tasks or loop items at once.
+A built-in module has one function that derives :class:`Effects` from a task's params, so they are
+known without a target, and also if the check fails. A check adds the names under which the target
+knows the same things, such as a path with its links resolved.
+
+:func:`overlaps` is the rule: a change affects whatever contains it, and what is inside it unless it
+only ``writes``. Everything that relates two tasks follows from this file:
+
+===========================  ===============================================================
+loop items keep their order  if they overlap (``run/task/item_scheduler.py``)
+a lock excludes another      if either overlaps the other (``run/task/locks.py``)
+a batched check is repeated  if a change overlaps its footprint (``run/target/prefetch.py``)
+a dry run excuses a failure  if an earlier change :func:`reaches` it (``run/task/dry_run.py``)
+a reviewed task waits        for the earlier ones that overlap it (``run/review/forecast.py``)
+a status becomes uncertain   if a later change :func:`undoes` it (``run/inputs/path_marks.py``)
+two tasks conflict           if their claims differ (``validation/conflicts.py``)
+===========================  ===============================================================
 """
 
 from __future__ import annotations
@@ -51,11 +63,52 @@ class Touch(NamedTuple):
         return self.verb not in ("reads", "tests")
 
 
+EXISTENCE = "existence"
+"""The aspect of a claim whose value is whether the object exists."""
+CONTENT = "content"
+"""The aspect of a claim whose value may stand for the task's sources."""
+
+
+class Claim(NamedTuple):
+    """A value that a task gives to one ``aspect`` of an object, such as the mode of a file.
+
+    ``subject`` is the kind of object and what identifies it, with its name first. Modules that
+    manage the same objects use the same kind. Two claims that differ are a conflict, for which
+    ``fix`` is the advice, and an error if both are ``destructive``. A ``partial`` value is a set of
+    members, which conflicts only with a whole set that lacks one.
+    """
+
+    subject: tuple[object, ...]
+    aspect: str
+    value: object
+    fix: str = "keep one"
+    destructive: bool = False
+    partial: bool = False
+
+
+class Guard(NamedTuple):
+    """A ``path`` whose existence shows that a task is done, unless the task was interrupted.
+
+    A relative one also depends on the other fields. State files hold digests of all three.
+    """
+
+    path: object
+    start_folder: object
+    destination: object
+
+
 class Effects(NamedTuple):
     """Everything that one task or loop item does."""
 
     touches: tuple[Touch, ...] = ()
     reach: Reach = "declared"
+    claims: tuple[Claim, ...] | None = None
+    """The values that it sets, or ``None`` if its module can never tell, as for a command."""
+    guard: Guard | None = None
+    start_folder: str = ""
+    """The folder in which its command runs, if it names one."""
+    shares_file: bool = False
+    """Whether it manages only some lines of its file, which any other write to that may undo."""
 
     @property
     def changes(self) -> list[Touch]:
@@ -75,10 +128,11 @@ class Effects(NamedTuple):
 
 
 READS_EVERYTHING = Touch("reads", EVERYTHING)
+CHANGES_ANYTHING = Touch("edits", EVERYTHING)
 
 
 def undeclared(_args: Mapping[str, object]) -> Effects:
-    """Return the effects of a plugin, or of a built-in module that declares none."""
+    """Return the effects of a task of which nothing is known."""
     return Effects((READS_EVERYTHING,), "installation")
 
 
@@ -102,6 +156,28 @@ def reaches(change: Touch, resource: Resource) -> bool:
     return _contains(change.resource, resource)
 
 
+def undoes(change: Touch, earlier: Touch) -> bool:
+    """Return whether an ``earlier`` task that was in order may no longer be after ``change``.
+
+    That takes an overlap, but not every overlap does it: a new file leaves its folder in order.
+    Two tasks that write the same thing undo each other only if their claims differ.
+    """
+    if not overlaps(change, earlier):
+        return False
+    if earlier.verb in ("writes", "tests"):  # it needs the resource to exist
+        if change.verb == "deletes":
+            return reaches(change, earlier.resource)
+        return change.verb != "writes" and change.resource in containers(earlier.resource)
+    if earlier.verb == "deletes":
+        return change.verb != "deletes"
+    return True
+
+
+def containers(resource: Resource) -> Iterator[Resource]:
+    """Yield the other resources that contain ``resource``, beginning with ``EVERYTHING``."""
+    return (resource[:end] for end in range(len(resource)))
+
+
 class EffectIndex(Generic[K]):
     """Finds the earlier tasks or items whose changes overlap a later one, in linear time.
 
@@ -120,7 +196,7 @@ class EffectIndex(Generic[K]):
             is_shallow = change.verb == "writes"
             self._at.setdefault(change.resource, {})[is_shallow] = key, change
             self._inside.pop(change.resource, None)
-            for outer in _outer(change.resource):
+            for outer in containers(change.resource):
                 self._inside.setdefault(outer, []).append((key, change))
 
     def overlapping(self, effects: Effects) -> set[K]:
@@ -133,14 +209,10 @@ class EffectIndex(Generic[K]):
         }
 
     def _candidates(self, resource: Resource) -> Iterator[tuple[K, Touch]]:
-        for place in (*_outer(resource), resource):
+        for place in (*containers(resource), resource):
             yield from self._at.get(place, {}).values()
         yield from self._inside.get(resource, ())
 
 
 def _contains(outer: Resource, inner: Resource) -> bool:
     return inner[: len(outer)] == outer
-
-
-def _outer(resource: Resource) -> Iterator[Resource]:
-    return (resource[:end] for end in range(len(resource)))

@@ -69,8 +69,13 @@ from preflight.interfaces.sources import file_digest
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import excludes, path_in, with_permissions
+from preflight.modules.support.effects import (
+    claims_on,
+    excludes,
+    guard_of,
+    path_in,
+    with_permissions,
+)
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
     Account,
@@ -492,12 +497,13 @@ def _trial(machine: Machine) -> Trial:
 
 def _effects(args: Args) -> Effects:
     dest = args.get("dest")
-    return Effects(
+    touches = (
         on_path("writes", dest)
         + on_path("edits", dest, excludes(args))
         + on_path("reads", args.get("remote_src"))
         + on_path("tests", path_in(dest, args.get("creates")))
     )
+    return Effects(touches, claims=claims_on(args, "path", "dest"), guard=guard_of(args))
 
 
 def _intent(args: Args) -> str:
@@ -513,7 +519,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=claims_on("path", "dest"),
     creates_files=True,
     elevation=in_protected_folder("dest"),
     ansible={"unarchive unzip": "{src: player.zip, dest: /opt/player}"},

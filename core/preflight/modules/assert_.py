@@ -30,7 +30,7 @@ from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import WITH_DEVICES
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import no_effects
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.project.nested import as_dict
 from preflight.project.templating.scope import Scope
@@ -83,7 +83,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=WITH_DEVICES),
     _bind,
     category="checks",
-    effects=reading(),
+    effects=no_effects,
     ansible={
         "assert": "{that: [facts.os.family == 'linux']}",
         "fail": "{that: false, fail_msg: this machine is not supported}",

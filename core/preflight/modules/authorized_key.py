@@ -51,13 +51,12 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import CONTENT, EXISTENCE, Claim, Effects, on_path
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import EXISTENCE, Claim
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
@@ -383,7 +382,7 @@ def _claims(args: Args) -> Iterator[Claim]:
         for name in sorted(fingerprints):
             yield Claim(("key", f"the key {name}", file), EXISTENCE, ensure == "present")
     fix = "list all keys in one task with exclusive, without for_each"
-    claim = Claim(("keys", file), "content", args.get("src") or fingerprints, fix)
+    claim = Claim(("keys", file), CONTENT, args.get("src") or fingerprints, fix)
     if ensure == "present" and args.get("exclusive") is True and all(keys):
         yield claim._replace(destructive=True)
     elif ensure == "present" and fingerprints:
@@ -391,7 +390,7 @@ def _claims(args: Args) -> Iterator[Claim]:
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(on_path("edits", args.get("path")))
+    return Effects(on_path("edits", args.get("path")), claims=tuple(_claims(args)))
 
 
 BUILTIN = Builtin(
@@ -405,5 +404,4 @@ BUILTIN = Builtin(
     elevation=ALWAYS,
     ansible={"authorized_key": "{user: kiosk, src: keys/anna.pub}"},
     param_hints={"key_options": "write the options before the key, as in an authorized_keys file"},
-    claims=_claims,
 )

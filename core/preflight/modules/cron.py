@@ -44,7 +44,7 @@ because an account other than root can write to it.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -52,12 +52,12 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import Claim, claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
@@ -368,9 +368,10 @@ def _lint(task: TaskSpec) -> Iterator[str]:
         yield "job begins with an account, which would run as a command: set it in 'user'"
 
 
-def _claims(args: Args) -> Iterable[Claim]:
+def _effects(args: Args) -> Effects:
     identity = "variable" if args.get("variable") else "name"
-    return claims_on(f"cron {identity}", f"{identity} user file", "schedule job value")(args)
+    claims = claims_on(args, f"cron {identity}", f"{identity} user file", "schedule job value")
+    return Effects(configured_by("/var/spool/cron"), claims=claims)
 
 
 BUILTIN = Builtin(
@@ -379,9 +380,8 @@ BUILTIN = Builtin(
     Requirements(batchable=True),
     bind_cron,
     category="system",
-    effects=reading("/var/spool/cron"),
+    effects=_effects,
     lint=_lint,
-    claims=_claims,
     ansible={
         "cron": "{name: films, schedule: 30 3 * * *, job: fetch-films}",
         "cronvar": "{variable: MAILTO, value: root}",

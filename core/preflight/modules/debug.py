@@ -20,7 +20,7 @@ from preflight.events import Diagnostic
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import WITH_DEVICES
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import no_effects
 from preflight.modules.support.params import invalid
 from preflight.project.nested import as_dict, as_list
 
@@ -79,7 +79,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=WITH_DEVICES),
     _validate,
     category="checks",
-    effects=reading(),
+    effects=no_effects,
     ansible={"debug": "{msg: Hello}"},
     param_hints={"verbosity": "remove it, and use 'when' or 'tags' to hide the text"},
     read_only=True,

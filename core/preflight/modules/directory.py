@@ -34,8 +34,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import ensured, is_absent, with_permissions
+from preflight.modules.support.effects import claims_on, ensured, is_absent, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     GUARDED_PARENTS,
@@ -233,7 +232,8 @@ def _intent(args: Args) -> str:
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(ensured(args, "path"))
+    claims = claims_on(args, "path", "path", "mode owner group")
+    return Effects(ensured(args, "path"), claims=claims)
 
 
 BUILTIN = Builtin(
@@ -244,7 +244,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=claims_on("path", "path", "mode owner group"),
     elevation=in_protected_folder("path"),
     lint=_lint,
     ansible={

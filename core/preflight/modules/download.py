@@ -61,7 +61,6 @@ from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import content_claims
 from preflight.modules.support.content import content_at, put_content
 from preflight.modules.support.downloads import (
     ControllerSpool,
@@ -69,7 +68,7 @@ from preflight.modules.support.downloads import (
     Spool,
     TargetSpool,
 )
-from preflight.modules.support.effects import ensured, with_permissions
+from preflight.modules.support.effects import content_claims, ensured, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import PathState, expect_file, expect_writable
 from preflight.modules.support.params import (
@@ -297,7 +296,7 @@ def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> N
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(ensured(args, "dest"))
+    return Effects(ensured(args, "dest"), claims=content_claims(args, "url"))
 
 
 def _intent(args: Args) -> str:
@@ -311,7 +310,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=content_claims("url"),
     elevation=in_protected_folder("dest"),
     ansible={"get_url": "{url: 'https://example.org/film.mp4', dest: /srv/film.mp4}"},
     param_hints={

@@ -39,7 +39,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Literal
 
 import msgspec
@@ -53,7 +53,6 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
-from preflight.modules.support.claims import Claim, claims_on, content_claims
 from preflight.modules.support.content import (
     LARGE_BYTES,
     Content,
@@ -63,7 +62,13 @@ from preflight.modules.support.content import (
     display_content,
     put_content,
 )
-from preflight.modules.support.effects import ensured, is_absent, with_permissions
+from preflight.modules.support.effects import (
+    claims_on,
+    content_claims,
+    ensured,
+    is_absent,
+    with_permissions,
+)
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.inspection import (
     PathState,
@@ -426,14 +431,11 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("file", file, {"content": "1"}, {"content": "2"})
 
 
-def _claims(args: Args) -> Iterable[Claim]:
-    if args.get("create_only", False) is not False:
-        return claims_on("path", "dest")(args)
-    return content_claims("src remote_src content content_template")(args)
-
-
 def _effects(args: Args) -> Effects:
-    return Effects(ensured(args, "dest") + on_path("reads", args.get("remote_src")))
+    touches = ensured(args, "dest") + on_path("reads", args.get("remote_src"))
+    if args.get("create_only", False) is not False:
+        return Effects(touches, claims=claims_on(args, "path", "dest"))
+    return Effects(touches, claims=content_claims(args, "src remote_src content content_template"))
 
 
 def _intent(args: Args) -> str:
@@ -456,7 +458,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=_claims,
     elevation=in_protected_folder("dest"),
     lint=_lint,
     ansible={

@@ -73,7 +73,7 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import CONTENT, EXISTENCE, Claim, Effects, on_path
 from preflight.interfaces.module import (
     Args,
     CheckResult,
@@ -86,7 +86,6 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
-from preflight.modules.support.claims import EXISTENCE, Claim
 from preflight.modules.support.content import content_of, display_content, put_content
 from preflight.modules.support.effects import is_absent
 from preflight.modules.support.elevation import in_protected_folder
@@ -426,7 +425,7 @@ def _claims(args: Args) -> Iterator[Claim]:
     if ensure != "present":
         return
     fix = "put the line into the file's source, or set create_only there"
-    yield Claim(("path", path), "content", "edited", fix)
+    yield Claim(("path", path), CONTENT, "edited", fix)
     if line is not None:
         yield Claim(("line", f"a line of {path}", line), EXISTENCE, True)
         selector = [args.get(name) for name in ("like", "regex", "after", "match")]
@@ -446,7 +445,8 @@ def _trial(machine: Machine) -> Trial:
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(on_path("writes", args.get("path")))
+    touches = on_path("writes", args.get("path"))
+    return Effects(touches, claims=tuple(_claims(args)), shares_file=True)
 
 
 def _intent(args: Args) -> str:
@@ -471,7 +471,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    edits_lines=True,
     elevation=in_protected_folder("path"),
     ansible={
         "lineinfile": "{path: /etc/app.conf, regex: '^port=', line: port=80}",
@@ -487,5 +486,4 @@ BUILTIN = Builtin(
         "firstmatch": "write 'match: first'",
     },
     trial=_trial,
-    claims=_claims,
 )

@@ -48,13 +48,13 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from preflight.errors import ModuleError
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.firewalls import firewalld, ufw
 from preflight.modules.support.firewalls.entries import (
@@ -229,14 +229,19 @@ def _trial(machine: Machine) -> Trial | None:
     return ensure_trial("firewall_rule", named, rule, {"ports": 6}, privileged=True)
 
 
+def _effects(args: Args) -> Effects:
+    aspects = "direction action protocol ports program remote_addresses"
+    claims = claims_on(args, "rule", "name", aspects)
+    return Effects(configured_by("/etc/ufw", "/etc/firewalld"), claims=claims)
+
+
 BUILTIN = Builtin(
     FirewallRuleParams,
     ByRuntime(LinuxFirewallRule(), "firewall_rule"),
     Requirements(runtimes=EVERYWHERE, root=True),
     bind_firewall_rule,
     category="system",
-    effects=reading("/etc/ufw", "/etc/firewalld"),
-    claims=claims_on("rule", "name", "direction action protocol ports program remote_addresses"),
+    effects=_effects,
     elevation=ALWAYS,
     lint=_lint,
     ansible={"firewall_rule ufw firewalld": "{name: Web, ports: 80, protocol: tcp}"},

@@ -16,14 +16,14 @@ from typing import Literal
 import msgspec
 
 from preflight.errors import ModuleError
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.script_output import LOOK_UP, NEED, assign, expect, fields, flush
@@ -121,13 +121,17 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("group", {"name": machine.name}, {}, {}, privileged=True)
 
 
+def _effects(args: Args) -> Effects:
+    claims = claims_on(args, "group", "name", "gid")
+    return Effects(configured_by("/etc/group"), reach="installation", claims=claims)
+
+
 BUILTIN = Builtin(
     GroupParams,
     ByRuntime(GroupModule(), "group"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="accounts",
-    effects=reading("/etc/group", reach="installation"),
-    claims=claims_on("group", "name", "gid"),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"group": "{name: media}"},
     trial=_trial,

@@ -28,14 +28,14 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind
 from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
@@ -164,13 +164,16 @@ def _new_hosts_line(name: str, names: HostNames) -> str:
     return f"127.0.1.1\t{entry} {marker}{comment}".rstrip()
 
 
+def _effects(args: Args) -> Effects:
+    return Effects(claims=claims_on(args, "the machine", "", "name"))
+
+
 BUILTIN = Builtin(
     HostnameParams,
     ByRuntime(HostnameModule(), "hostname"),
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
-    effects=reading(),
-    claims=claims_on("the machine", "", "name"),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"hostname": "{name: foyer}"},
 )

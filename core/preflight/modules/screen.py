@@ -71,7 +71,7 @@ from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirem
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE
 from preflight.modules.support.capture import MAX_BYTES, capture
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import no_effects
 from preflight.modules.support.params import ControllerPath, bind, invalid, source_file
 from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
@@ -263,7 +263,7 @@ BUILTIN = Builtin(
     sources=("like",),
     lint=_lint,
     category="checks",
-    effects=reading(),
+    effects=no_effects,
     read_only=True,
     libraries=("pillow",),
 )

@@ -54,8 +54,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
 from preflight.modules.support.script_output import (
@@ -577,7 +576,8 @@ def _always_changes(args: Args) -> bool:
 def _effects(args: Args) -> Effects:
     """The units of a user are in a home folder that only the target knows."""
     folders = ["/"] if args.get("user") else _UNIT_FOLDERS
-    return reading(*folders, reach="action")(args)
+    claims = claims_on(args, "service", "name user", "startup_type execute arguments run_as")
+    return Effects(configured_by(*folders), reach="action", claims=claims)
 
 
 def _intent(args: Args) -> str:
@@ -593,7 +593,6 @@ BUILTIN = Builtin(
     effects=_effects,
     intent=_intent,
     always_changes=_always_changes,
-    claims=claims_on("service", "name user", "startup_type execute arguments run_as"),
     elevation=ALWAYS,
     lint=_lint,
     ansible={

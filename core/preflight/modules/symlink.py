@@ -34,8 +34,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import ensured, is_absent, path_in
+from preflight.modules.support.effects import claims_on, ensured, is_absent, path_in
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     PathState,
@@ -232,7 +231,8 @@ def _effects(args: Args) -> Effects:
     path = args.get("path")
     to = path_in(posixpath.dirname(str(path)), args.get("to"))
     redirected = on_path("edits", path) + on_path("edits", to)
-    return Effects((*ensured(args, "path"), *(touch._replace(path="") for touch in redirected)))
+    touches = (*ensured(args, "path"), *(touch._replace(path="") for touch in redirected))
+    return Effects(touches, claims=claims_on(args, "link", "path", "to owner group"))
 
 
 def _intent(args: Args) -> str:
@@ -247,7 +247,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=claims_on("link", "path", "to owner group"),
     elevation=ALWAYS,
     lint=_lint,
     ansible={"file": "{path: /opt/player/current, to: releases/2.4}"},

@@ -34,13 +34,12 @@ import msgspec
 
 from preflight.errors import ModuleError, TargetError
 from preflight.events import Change
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import Claim, Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import Claim
 from preflight.modules.support.effects import excludes, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
@@ -311,7 +310,7 @@ def _claims(args: Args) -> Iterable[Claim]:
 def _effects(args: Args) -> Effects:
     verb = "replaces" if args.get("delete") is True else "edits"
     dest = on_path(verb, args.get("dest"), excludes(args))
-    return Effects(dest + on_path("reads", args.get("remote_src")))
+    return Effects(dest + on_path("reads", args.get("remote_src")), claims=tuple(_claims(args)))
 
 
 def _intent(args: Args) -> str:
@@ -330,7 +329,6 @@ BUILTIN = Builtin(
     category="files",
     effects=_effects,
     intent=_intent,
-    claims=_claims,
     creates_files=True,
     elevation=in_protected_folder("dest"),
     ansible={"copy robocopy synchronize": "{src: films, dest: /srv/films}"},

@@ -52,14 +52,14 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on, claims_on_each
 from preflight.modules.support.content import content_at, put_content
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on_each, configured_by
 from preflight.modules.support.packages.files import header_of, identify
 from preflight.modules.support.packages.scripts import (
     ERROR_PREFIXES,
@@ -435,6 +435,13 @@ def _purge(name: str) -> Change:
     return Change(path=name + _CONFIGURATION, before="its files", after=None)
 
 
+def _effects(args: Args) -> Effects:
+    touches = configured_by("/etc/apt", "/etc/dnf", "/etc/yum.repos.d")
+    touches += on_path("reads", args.get("remote_src"))
+    claims = claims_on_each(args, "packages", "package", "name", "version")
+    return Effects(touches, reach="installation", claims=claims)
+
+
 BUILTIN = Builtin(
     SystemPackageParams,
     SystemPackageModule(),
@@ -442,8 +449,7 @@ BUILTIN = Builtin(
     bind_packages,
     sources=("src",),
     category="software",
-    effects=reading("/etc/apt", "/etc/dnf", "/etc/yum.repos.d", reach="installation"),
-    claims=claims_on_each("packages", claims_on("package", "name", "version")),
+    effects=_effects,
     ansible={"apt dnf yum package": "{packages: [mpv, git]}"},
     param_hints={
         "name": "write 'packages: [mpv]'",

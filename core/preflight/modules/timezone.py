@@ -22,7 +22,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import claims_on
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
 
@@ -95,8 +95,9 @@ class TimezoneModule(PosixModule[TimezoneParams, Zone]):
         return Applied(state=state, message=f"set the time zone to {params.name}")
 
 
-def _effects(_args: Args) -> Effects:
-    return Effects(on_path("edits", "/etc/localtime") + on_path("edits", "/etc/timezone"))
+def _effects(args: Args) -> Effects:
+    touches = on_path("edits", "/etc/localtime") + on_path("edits", "/etc/timezone")
+    return Effects(touches, claims=claims_on(args, "the time zone", "", "name"))
 
 
 BUILTIN = Builtin(
@@ -105,7 +106,6 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
     effects=_effects,
-    claims=claims_on("the time zone", "", "name"),
     ansible={"timezone": "{name: Europe/Berlin}"},
     param_hints={
         "timezone": "write `name: Europe/Berlin`",

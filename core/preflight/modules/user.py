@@ -34,7 +34,7 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -48,8 +48,7 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.claims import Claim, claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import (
     Path_,
@@ -488,14 +487,12 @@ def _trial(machine: Machine) -> Trial:
     return trial
 
 
-def _claims(args: Args) -> Iterable[Claim]:
-    groups = "groups" if args.get("only_groups") is True else ""
-    return claims_on("user", "name", f"home shell uid {groups}")(args)
-
-
 def _effects(args: Args) -> Effects:
-    files = reading("/etc/passwd", "/etc/shadow", "/etc/group")(args).touches
-    return Effects(files + on_path("tests", args.get("home")), "installation")
+    touches = configured_by("/etc/passwd", "/etc/shadow", "/etc/group")
+    touches += on_path("tests", args.get("home"))
+    groups = "groups" if args.get("only_groups") is True else ""
+    claims = claims_on(args, "user", "name", f"home shell uid {groups}")
+    return Effects(touches, reach="installation", claims=claims)
 
 
 BUILTIN = Builtin(
@@ -505,7 +502,6 @@ BUILTIN = Builtin(
     bind_user,
     category="accounts",
     effects=_effects,
-    claims=_claims,
     elevation=ALWAYS,
     lint=_lint,
     ansible={"user": "{name: guide, groups: [video], only_groups: true}"},

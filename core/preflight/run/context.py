@@ -72,7 +72,7 @@ class StateStore(Protocol):
         """Durably record that ``task`` is about to make a change, if a later run must know.
 
         ``items`` holds the digests of the loop items that need one, by index, and ``paths`` those
-        of their ``creates`` paths. Return the problem if that could not be saved,
+        of their guards. Return the problem if that could not be saved,
         which forbids the change, and otherwise an empty string.
         """
         ...
@@ -85,7 +85,7 @@ class StateStore(Protocol):
         ...
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
-        """Return the ``creates`` tasks that earlier runs left half applied."""
+        """Return the guarded tasks that earlier runs left half applied."""
         ...
 
 

@@ -141,7 +141,7 @@ def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Ve
 
 
 def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """Another task has changed the target since the ``stat`` or command whose result it used."""
+    """Another task has changed the target since the reading whose result it used."""
     for verdict in task.results_read:
         for write in verdict.later_writes:
             if (write.run_id, write.name) != (entry.run_id, entry.name):
@@ -150,7 +150,7 @@ def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) 
 
 
 def _it_changes_every_time(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """A command without ``creates`` or ``unless`` is pending again as soon as it has run."""
+    """A command without a guard or a test is pending again as soon as it has run."""
     if entry.was_applied and always_changes(task.inputs):
         return found._replace(is_pending=True)
     return None

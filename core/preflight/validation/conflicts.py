@@ -1,4 +1,8 @@
-"""Find loop items and tasks that undo each other, as far as the shared variables show it."""
+"""Find loop items and tasks that undo each other, as far as the shared variables show it.
+
+The tasks' claims (:class:`~preflight.interfaces.effects.Claim`) are read in order, and each is
+compared with the latest one on the same aspect of the same object.
+"""
 
 from __future__ import annotations
 
@@ -7,9 +11,10 @@ from itertools import islice
 from typing import NamedTuple, cast
 
 from preflight.errors import Problem
+from preflight.interfaces.effects import EXISTENCE, Claim
 from preflight.interfaces.resources import path_resource
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.support.claims import EXISTENCE, Claim, Claims
+from preflight.modules.support.builtin import Builtin
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -59,15 +64,15 @@ def _conflicts(
             stretch += 1
             module = task.module
         builtin = BUILTINS[module] if is_builtin(module, plugins) else None
-        if builtin is None or builtin.claims is None:
+        if builtin is None or builtin.effects(task.params).claims is None:
             if builtin is None or not builtin.read_only:
                 known.clear()  # it may have needed the state in between
             continue
         found: list[tuple[bool, str]] = []
-        for claim in _claims(task, builtin.claims, renderer):
+        for claim in _claims(task, builtin, renderer):
             aspects = known.setdefault(repr((_identity(claim), task.become)), {})
             earlier = aspects.get(claim.aspect)
-            if earlier is not None and _undoes(claim, earlier, stretch):
+            if earlier is not None and _contradicts(claim, earlier, stretch):
                 is_error = claim.destructive and earlier.claim.destructive
                 found.append((is_error, _describe(claim, task, earlier.task)))
             if (claim.aspect, claim.value) == (EXISTENCE, False):
@@ -89,7 +94,7 @@ def _identity(claim: Claim) -> tuple[object, ...]:
     return claim.subject
 
 
-def _undoes(claim: Claim, earlier: _Earlier, stretch: int) -> bool:
+def _contradicts(claim: Claim, earlier: _Earlier, stretch: int) -> bool:
     if claim.aspect == EXISTENCE:  # removing first is a reset, and removing later a clean-up
         return bool(earlier.claim.value) and not claim.value and earlier.stretch == stretch
     if claim.partial or earlier.claim.partial:
@@ -111,7 +116,7 @@ def _describe(claim: Claim, task: TaskSpec, earlier: TaskSpec) -> str:
     return f"{who}, as both set the {claim.aspect} of {subject}: {claim.fix}"
 
 
-def _claims(task: TaskSpec, claims: Claims, renderer: OfflineRenderer) -> Iterator[Claim]:
+def _claims(task: TaskSpec, builtin: Builtin, renderer: OfflineRenderer) -> Iterator[Claim]:
     """Yield the claims of each item that is certain to run, if they need nothing from a target."""
     items = renderer.for_each(task)
     is_list = isinstance(items.value, list)
@@ -125,6 +130,6 @@ def _claims(task: TaskSpec, claims: Claims, renderer: OfflineRenderer) -> Iterat
             continue
         params = {name: renderer.value(value, scope) for name, value in task.params.items()}
         args = {name: param.value if param.is_known else UNKNOWN for name, param in params.items()}
-        for claim in claims(args):
+        for claim in builtin.effects(args).claims or ():
             if not has_template(repr((claim.subject, claim.aspect, claim.value))):
                 yield claim

@@ -14,7 +14,6 @@ import msgspec
 
 from preflight.interfaces.effects import Effects, undeclared
 from preflight.interfaces.module import Args, Module, Requirements
-from preflight.modules.support.claims import Claims
 from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
@@ -47,11 +46,9 @@ class Builtin(NamedTuple):
     lint: Callable[[TaskSpec], Iterable[str]] | None = None
     """Yields warnings about a task, whose params are unrendered and may be invalid."""
     effects: Callable[[Args], Effects] = undeclared
-    """What a task reads, writes and deletes. Params may be invalid, and unknown ones are absent."""
+    """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""
     intent: Callable[[Args], str] | None = None
     """Says what a task does, for a review that cannot show its diff. Params may be unrendered."""
-    claims: Claims | None = None
-    """What a task requires of the target, to find those that undo each other."""
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}
@@ -60,8 +57,6 @@ class Builtin(NamedTuple):
     """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
     creates_files: bool = False
     """Whether a local task may create the source file of a later one."""
-    edits_lines: bool = False
-    """Whether it manages some lines of a file, which any other write to that may undo."""
     is_command: bool = False
     """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
     always_changes: Callable[[Args], bool] | None = None

@@ -1,21 +1,37 @@
-"""The effects that several built-in modules have in common."""
+"""The parts from which built-in modules declare their effects.
+
+Params may be invalid or still contain templates, and those that are not known may be absent.
+"""
 
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Callable
 
-from preflight.interfaces.effects import READS_EVERYTHING, Effects, Reach, Touch, on_path
+from preflight.interfaces.effects import (
+    CONTENT,
+    EXISTENCE,
+    READS_EVERYTHING,
+    Claim,
+    Effects,
+    Guard,
+    Touch,
+    on_path,
+    undeclared,
+)
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.modules.support.params import is_windows_path
-from preflight.project.nested import texts_in
+from preflight.project.nested import as_dict, as_list, texts_in
 
 
-def reading(*paths: str, reach: Reach = "declared") -> Callable[[Args], Effects]:
-    """Return the effects of a module whose check names its object, which ``paths`` configure."""
-    touches = tuple(Touch("reads", path_resource(path)) for path in paths)
-    return lambda args: Effects((*touches, *on_path("reads", args.get("remote_src"))), reach)
+def no_effects(_args: Args) -> Effects:
+    """Return the effects of a module that neither changes the target nor reads a path."""
+    return Effects()
+
+
+def configured_by(*paths: str) -> tuple[Touch, ...]:
+    """Return the touches of a module whose check names its object, which ``paths`` configure."""
+    return tuple(Touch("reads", path_resource(path)) for path in paths)
 
 
 def ensured(args: Args, param: str) -> tuple[Touch, ...]:
@@ -40,13 +56,61 @@ def path_in(folder: object, path: object) -> str:
     return posixpath.join(folder, path)
 
 
-def command_effects(args: Args, *guards: str) -> Effects:
-    """Return the effects of a command. ``guards`` name the params that run a test of the user's."""
-    if any(args.get(guard) for guard in guards):
-        return Effects((READS_EVERYTHING,), "installation")
-    if created := path_in(args.get("working_dir"), args.get("creates")):
-        return Effects(on_path("tests", created) + on_path("edits", created), "installation")
-    return Effects(reach="action")
+def guard_of(args: Args) -> Guard | None:
+    """Return the guard of a task with ``creates``."""
+    if "creates" not in args:
+        return None
+    return Guard(args["creates"], args.get("working_dir"), args.get("dest"))
+
+
+def command_effects(args: Args, *tests: str) -> Effects:
+    """Return the effects of a command. ``tests`` name the params that run a test of the user's."""
+    folder = args.get("working_dir")
+    if any(args.get(test) for test in tests):
+        effects = Effects((READS_EVERYTHING,), "installation")
+    elif created := path_in(folder, args.get("creates")):
+        effects = Effects(on_path("tests", created) + on_path("edits", created), "installation")
+    else:
+        effects = Effects(reach="action")
+    start_folder = folder if isinstance(folder, str) else ""
+    return effects._replace(guard=guard_of(args), start_folder=start_folder)
+
+
+def plugin_effects(args: Args) -> Effects:
+    """A plugin declares nothing. If it has ``creates``, that is taken to mean what it does here."""
+    return undeclared(args)._replace(guard=guard_of(args))
+
+
+def claims_on(args: Args, kind: str, identity: str, aspects: str = "") -> tuple[Claim, ...]:
+    """Return the claims on one object. Both lists name params, separated by spaces."""
+    subject = (kind, *map(args.get, identity.split()))
+    claims: list[Claim] = []
+    ensure = args.get("ensure", "present")
+    if ensure in ("present", "absent"):
+        claims.append(Claim(subject, EXISTENCE, ensure == "present"))
+    given = [name for name in aspects.split() if args.get(name) is not None]
+    claims += [Claim(subject, repr(name), args[name]) for name in given]
+    return tuple(claims)
+
+
+def claims_on_each(
+    args: Args, param: str, kind: str, identity: str, aspects: str
+) -> tuple[Claim, ...]:
+    """Return the claims on the objects that ``param`` lists, as maps or only by their names."""
+    name_field = identity.split()[0]
+    claims: list[Claim] = []
+    for entry in as_list(args.get(param)):
+        fields = as_dict(entry) or {name_field: entry}
+        claims += claims_on({**args, **fields}, kind, identity, aspects)
+    return tuple(claims)
+
+
+def content_claims(args: Args, sources: str) -> tuple[Claim, ...]:
+    """Return the claims of a module that writes the file ``dest`` from one of ``sources``."""
+    claims = claims_on(args, "path", "dest", "mode owner group")
+    if content := [(name, args[name]) for name in sources.split() if name in args]:
+        return (*claims, Claim(("path", args.get("dest")), CONTENT, content))
+    return claims
 
 
 def with_permissions(intent: str, args: Args) -> str:

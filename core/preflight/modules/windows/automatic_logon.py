@@ -14,11 +14,11 @@ from __future__ import annotations
 import msgspec
 
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -100,14 +100,19 @@ _MODULE = ScriptedModule(
     title=lambda _: "the automatic logon",
     resource=lambda _logon, _state: ("registry", "HKEY_LOCAL_MACHINE", *_WINLOGON.split("\\")),
 )
+
+
+def _effects(args: Args) -> Effects:
+    return Effects(claims=claims_on(args, "the automatic logon", "", "username"))
+
+
 BUILTIN = Builtin(
     AutomaticLogonParams,
     _MODULE,
     ON_WINDOWS,
     bind_automatic_logon,
     category="accounts",
-    effects=reading(),
-    claims=claims_on("the automatic logon", "", "username"),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"auto_logon": "{username: kiosk, password: PASSWORD}"},
 )

@@ -18,11 +18,11 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on, claims_on_each
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on_each
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -132,14 +132,20 @@ def _arguments(package: ChocolateyPackage) -> list[str]:
 
 
 _MODULE = ChocolateyPackageModule()
+
+
+def _effects(args: Args) -> Effects:
+    claims = claims_on_each(args, "packages", "chocolatey", "name", "version")
+    return Effects(reach="installation", claims=claims)
+
+
 BUILTIN = Builtin(
     ChocolateyPackageParams,
     _MODULE,
     ON_WINDOWS,
     _MODULE.bind,
     category="software",
-    effects=reading(reach="installation"),
-    claims=claims_on_each("packages", claims_on("chocolatey", "name", "version")),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"chocolatey": "{packages: [vlc]}"},
     param_hints={

@@ -22,11 +22,11 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import (
     Elevation,
 )
@@ -207,14 +207,19 @@ _MODULE = ScriptedModule(
     resource=lambda variable, state: key_resource(variable.key, state),
     is_free_text=_is_free_text,
 )
+
+
+def _effects(args: Args) -> Effects:
+    return Effects(claims=claims_on(args, "variable", "name scope", "value"))
+
+
 BUILTIN = Builtin(
     EnvironmentParams,
     _MODULE,
     ON_WINDOWS,
     bind_environment,
     category="system",
-    effects=reading(),
-    claims=claims_on("variable", "name scope", "value"),
+    effects=_effects,
     elevation=Elevation("unless `scope` is `user`", lambda args: args.get("scope") != "user"),
     ansible={
         "win_environment": "{name: EXHIBIT, value: lobby, scope: machine}",

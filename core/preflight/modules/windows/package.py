@@ -28,11 +28,11 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.content import content_at, put_content
-from preflight.modules.support.effects import reading
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -204,6 +204,12 @@ async def _run(package: Package, file: str, line: str, ctx: TaskContext) -> int:
 
 
 _MODULE = PackageModule()
+
+
+def _effects(_args: Args) -> Effects:
+    return Effects(reach="installation")
+
+
 BUILTIN = Builtin(
     PackageParams,
     _MODULE,
@@ -211,7 +217,7 @@ BUILTIN = Builtin(
     _MODULE.bind,
     optional_sources=("packages",),
     category="software",
-    effects=reading(reach="installation"),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"win_package": "{packages: [{product_id: Player, source: player.msi}]}"},
     param_hints={

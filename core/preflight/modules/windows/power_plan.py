@@ -18,11 +18,11 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
@@ -138,14 +138,19 @@ _MODULE = ScriptedModule(
     title=lambda params: f"the power plan {params.name}",
     resource=lambda _params, _state: ("power plans",),
 )
+
+
+def _effects(args: Args) -> Effects:
+    return Effects(claims=claims_on(args, "plan", "name"))
+
+
 BUILTIN = Builtin(
     PowerPlanParams,
     _MODULE,
     ON_WINDOWS,
     bind_power_plan,
     category="system",
-    effects=reading(),
-    claims=claims_on("plan", "name"),
+    effects=_effects,
     ansible={"power_plan": "{name: High performance}"},
     trial=_trial,
 )

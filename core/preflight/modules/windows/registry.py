@@ -29,7 +29,6 @@ from __future__ import annotations
 
 import base64
 import re
-from collections.abc import Iterable
 from typing import Annotated, Literal, cast
 
 import msgspec
@@ -37,12 +36,12 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import Claim, claims_on, claims_on_each
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on_each
 from preflight.modules.support.elevation import (
     Elevation,
 )
@@ -303,10 +302,11 @@ _MODULE = ScriptedModule(
 )
 
 
-def _claims(args: Args) -> Iterable[Claim]:
+def _effects(args: Args) -> Effects:
     short = [{"name": name, "data": data} for name, data in as_dict(args.get("values")).items()]
-    claims = claims_on_each("values", claims_on("registry", "name path user", "data"))
-    return claims({**args, "values": short} if short else args)
+    if short:
+        args = {**args, "values": short}
+    return Effects(claims=claims_on_each(args, "values", "registry", "name path user", "data"))
 
 
 BUILTIN = Builtin(
@@ -315,8 +315,7 @@ BUILTIN = Builtin(
     ON_WINDOWS,
     bind_registry,
     category="system",
-    effects=reading(),
-    claims=_claims,
+    effects=_effects,
     elevation=Elevation("outside `HKCU`, in its `Policies` keys, or with `user`", _needs_elevation),
     ansible={"regedit": r"{path: 'HKLM:\SOFTWARE\Exhibit', values: {Fullscreen: 1}}"},
     trial=_trial,

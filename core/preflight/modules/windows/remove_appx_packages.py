@@ -22,10 +22,10 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.effects import Effects
+from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import reading
 from preflight.modules.support.elevation import (
     unless_all_scopes_are,
 )
@@ -139,11 +139,17 @@ _MODULE = RemoveAppxPackagesModule(
     title=lambda params: f"the list of {len(params.packages)} unwanted apps",
     resource=lambda _params, _state: ("packages",),
 )
+
+
+def _effects(_args: Args) -> Effects:
+    return Effects(reach="installation")
+
+
 BUILTIN = Builtin(
     RemoveAppxPackagesParams,
     _MODULE,
     ON_WINDOWS,
     category="software",
-    effects=reading(reach="installation"),
+    effects=_effects,
     elevation=unless_all_scopes_are("current_user"),
 )

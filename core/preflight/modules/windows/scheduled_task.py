@@ -47,11 +47,11 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import (
     Elevation,
 )
@@ -372,14 +372,20 @@ _MODULE = _ScheduledTaskModule(
     title=_title,
     resource=lambda desired, _: ("scheduled task", _title(desired)),
 )
+
+
+def _effects(args: Args) -> Effects:
+    aspects = "execute arguments trigger start_at days run_as"
+    return Effects(claims=claims_on(args, "task", "name path", aspects))
+
+
 BUILTIN = Builtin(
     ScheduledTaskParams,
     _MODULE,
     ON_WINDOWS,
     bind_scheduled_task,
     category="system",
-    effects=reading(),
-    claims=claims_on("task", "name path", "execute arguments trigger start_at days run_as"),
+    effects=_effects,
     elevation=Elevation(
         "at startup or logon, with `run_as`, or with `run_level: highest`", _needs_elevation
     ),

@@ -25,7 +25,7 @@ from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import (
     in_protected_folder,
 )
@@ -122,7 +122,8 @@ _MODULE = ScriptedModule(
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(on_path("edits", args.get("destination")))
+    claims = claims_on(args, "shortcut", "destination", "target args icon working_dir")
+    return Effects(on_path("edits", args.get("destination")), claims=claims)
 
 
 BUILTIN = Builtin(
@@ -132,7 +133,6 @@ BUILTIN = Builtin(
     bind_shortcut,
     category="files",
     effects=_effects,
-    claims=claims_on("shortcut", "destination", "target args icon working_dir"),
     elevation=in_protected_folder("destination"),
     ansible={"shortcut": r"{destination: 'C:\Exhibit\Player.lnk', target: 'C:\player.exe'}"},
     trial=_trial,

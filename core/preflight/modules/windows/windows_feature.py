@@ -17,11 +17,11 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason, TargetError
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.effects import Effects
+from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import Applied, Diff, changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import (
     ALWAYS,
 )
@@ -91,13 +91,18 @@ _MODULE = WindowsFeatureModule(
     title=lambda params: f"the feature {params.name}",
     resource=lambda _params, _state: ("packages",),
 )
+
+
+def _effects(args: Args) -> Effects:
+    return Effects(reach="installation", claims=claims_on(args, "feature", "name"))
+
+
 BUILTIN = Builtin(
     WindowsFeatureParams,
     _MODULE,
     ON_WINDOWS,
     category="software",
-    effects=reading(reach="installation"),
-    claims=claims_on("feature", "name"),
+    effects=_effects,
     elevation=ALWAYS,
     ansible={"optional_feature": "{name: TelnetClient}"},
 )

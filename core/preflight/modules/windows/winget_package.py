@@ -34,12 +34,12 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason, TargetError
 from preflight.events import Change
+from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import changed
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.claims import claims_on, claims_on_each
-from preflight.modules.support.effects import reading
+from preflight.modules.support.effects import claims_on_each
 from preflight.modules.support.elevation import (
     unless_all_scopes_are,
 )
@@ -241,13 +241,17 @@ def _arguments(package: WingetPackage, *, scoped: bool) -> list[str]:
     return [*arguments, *(as_text(arg) for arg in package.args)]
 
 
+def _effects(args: Args) -> Effects:
+    claims = claims_on_each(args, "packages", "winget", "id scope", "version")
+    return Effects(reach="installation", claims=claims)
+
+
 BUILTIN = Builtin(
     WingetPackageParams,
     WingetPackageModule(),
     ON_WINDOWS,
     category="software",
-    effects=reading(reach="installation"),
-    claims=claims_on_each("packages", claims_on("winget", "id scope", "version"), "id"),
+    effects=_effects,
     elevation=unless_all_scopes_are("user"),
     param_hints={
         "id name version state": "write `packages: [{id: Git.Git, ensure: present}]`",

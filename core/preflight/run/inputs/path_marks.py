@@ -1,16 +1,17 @@
-"""Express a task's effects as marks, so that the status can compare tasks by digests alone.
+"""Express a task's changes as *marks*, so that the status can compare tasks by digests alone.
 
-An applied task leaves marks on the paths that it names, and on their parents. A task that was in
-order is no longer known to be after a mark that it watches. That is narrower than
-:func:`preflight.interfaces.effects.overlaps`: writing a file does not undo the task of its folder.
+A run's record holds no paths, so the status cannot ask :func:`~preflight.interfaces.effects.undoes`
+about an earlier apply. Instead, the apply records the digests of its marks, such as "something was
+written at or below /srv". The status asks the rule which marks would undo a task, and looks for
+their digests.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from preflight.interfaces.effects import Effects, Verb
-from preflight.interfaces.resources import normal_path
+from preflight.interfaces.effects import Effects, Touch, Verb, undoes
+from preflight.interfaces.resources import normal_path, path_resource
 
 Mark = tuple[str, str]
 """An event and the path that it happened to. Run records hold the digests of these."""
@@ -18,44 +19,53 @@ Mark = tuple[str, str]
 _WRITTEN, _REMOVED = "written", "removed"  # the path, or something in it
 _DELETED, _REPLACED = "deleted", "replaced"  # the path, with everything in it
 
-# For each verb, the events on the path itself and those on each of its parents.
-_Table = dict[Verb, tuple[tuple[str, ...], tuple[str, ...]]]
-_LEFT: _Table = {
-    "writes": ((_WRITTEN,), (_WRITTEN,)),
-    "replaces": ((_WRITTEN, _REPLACED), (_WRITTEN,)),
-    "deletes": ((_REMOVED, _DELETED), (_REMOVED,)),
-}
-_WATCHED: _Table = {
-    "reads": ((_WRITTEN, _REMOVED, _DELETED), (_DELETED, _REPLACED)),
-    "tests": ((_DELETED,), (_DELETED, _REPLACED)),
-    "writes": ((_DELETED,), (_DELETED, _REPLACED)),
-    "replaces": ((_WRITTEN, _REMOVED, _DELETED), (_DELETED, _REPLACED)),
-    "deletes": ((_WRITTEN,), (_REPLACED,)),
-}
-_WRITES: _Table = {"writes": ((_WRITTEN,), ())}
+# For each verb, the event that it leaves on the path and its parents, and that on the path alone.
+_SPREADING: dict[Verb, str] = {"writes": _WRITTEN, "replaces": _WRITTEN, "deletes": _REMOVED}
+_LOCAL: dict[Verb, str] = {"replaces": _REPLACED, "deletes": _DELETED}
 
 
 def marks_left(effects: Effects) -> Iterator[Mark]:
-    return _marks(effects, _LEFT)
+    """Yield the marks that applying a task leaves."""
+    for touch, path in _named_paths(effects):
+        if touch.verb in _LOCAL:
+            yield _LOCAL[touch.verb], path
+        if touch.verb in _SPREADING:
+            for place in (path, *_parents(path)):
+                yield _SPREADING[touch.verb], place
 
 
 def marks_watched(effects: Effects) -> Iterator[Mark]:
     """Yield the marks that may undo a task, other than a different value for the same claim."""
-    return _marks(effects, _WATCHED)
+    for touch, path in _named_paths(effects):
+        for mark, change in _changes_around(path):
+            if undoes(change, touch):
+                yield mark
 
 
-def marks_of_writes(effects: Effects) -> Iterator[Mark]:
-    """Yield the marks of any task that writes the same paths."""
-    return _marks(effects, _WRITES)
+def marks_on_shared_file(effects: Effects) -> Iterator[Mark]:
+    """Yield the mark of any write to a file of which a task manages only some lines."""
+    if effects.shares_file:
+        for _, path in _named_paths(effects):
+            yield _WRITTEN, path
 
 
-def _marks(effects: Effects, table: _Table) -> Iterator[Mark]:
+def _changes_around(path: str) -> Iterator[tuple[Mark, Touch]]:
+    """Yield each mark that can concern ``path``, with the least change that leaves it."""
+    resource = path_resource(path)
+    yield (_WRITTEN, path), Touch("writes", resource)
+    yield (_REMOVED, path), Touch("deletes", (*resource, "something in it"))
+    for place in (path, *_parents(path)):
+        for verb, event in _LOCAL.items():
+            yield (event, place), Touch(verb, path_resource(place))
+
+
+def _named_paths(effects: Effects) -> Iterator[tuple[Touch, str]]:
+    """A mark can express neither what is excluded, nor which part of a path a task edits."""
     for touch in effects.touches:
-        # A mark cannot express what is excluded.
-        if not touch.path or touch.exclude or touch.verb not in table:
-            continue
-        path = normal_path(touch.path)
-        on_path, on_parents = table[touch.verb]
-        yield from ((event, path) for event in on_path)
-        while path := path.rpartition("/")[0]:
-            yield from ((event, path) for event in on_parents)
+        if touch.path and not touch.exclude and touch.verb != "edits":
+            yield touch, normal_path(touch.path)
+
+
+def _parents(path: str) -> Iterator[str]:
+    while path := path.rpartition("/")[0]:
+        yield path

@@ -25,13 +25,12 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
-from preflight.interfaces.effects import Effects
-from preflight.interfaces.module import Args
+from preflight.interfaces.effects import CONTENT, Effects
 from preflight.interfaces.sources import hash_source
 from preflight.project.inventory.hosts import Host
 from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
-from preflight.run.inputs.path_marks import Mark, marks_left, marks_of_writes, marks_watched
+from preflight.run.inputs.path_marks import Mark, marks_left, marks_on_shared_file, marks_watched
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, significant_fields
 
@@ -83,19 +82,16 @@ class BasisDigests:
 
         The marks that it leaves on paths are included, with an empty value.
         """
-        found: dict[str, str] = {}
-        if (claims := inputs.module.claims) is None:
-            return found
         digest = self._digests.of_value
-        marks = set[object]()
-        with suppress(PreflightError):
-            for item in _item_args(inputs):
-                marks.update(marks_left(inputs.effects(item)))
-                for claim in claims(item):
-                    is_read = claim.aspect == "content" and basis.files
-                    value = [claim.value, is_read and [basis.sources, basis.variables]]
-                    if not claim.partial:
-                        found[digest([claim.subject, claim.aspect])] = digest(value)
+        found: dict[str, str] = {}
+        marks: set[Mark] = set()
+        for effects in _item_effects(inputs):
+            marks.update(marks_left(effects))
+            for claim in effects.claims or ():
+                is_read = claim.aspect == CONTENT and basis.files
+                value = [claim.value, is_read and [basis.sources, basis.variables]]
+                if not claim.partial:
+                    found[digest([claim.subject, claim.aspect])] = digest(value)
         return found | dict.fromkeys(sorted(map(digest, marks)), "")
 
     def watched(self, inputs: TaskInputs) -> list[str]:
@@ -104,16 +100,12 @@ class BasisDigests:
 
     def shared_files(self, inputs: TaskInputs) -> list[str]:
         """Return the digests of the marks on a file of which a task manages only some lines."""
-        return self._mark_digests(inputs, marks_of_writes) if inputs.module.edits_lines else []
+        return self._mark_digests(inputs, marks_on_shared_file)
 
     def _mark_digests(
         self, inputs: TaskInputs, marks_of: Callable[[Effects], Iterable[Mark]]
     ) -> list[str]:
-        marks: set[Mark] = set()
-        if not inputs.is_plugin:
-            with suppress(PreflightError):
-                for args in _item_args(inputs):
-                    marks.update(marks_of(inputs.effects(args)))
+        marks = {mark for effects in _item_effects(inputs) for mark in marks_of(effects)}
         return sorted(map(self._digests.of_value, marks))
 
     def _definition(self, inputs: TaskInputs) -> tuple[str, list[Text]]:
@@ -155,9 +147,12 @@ class BasisDigests:
         return values
 
 
-def _item_args(inputs: TaskInputs) -> Iterator[Args]:
-    for _, args in islice(inputs.items.runnable(), _MAX_ITEMS):
-        yield args
+def _item_effects(inputs: TaskInputs) -> Iterator[Effects]:
+    """Yield the effects of the items that can be rendered. A plugin's name no object."""
+    if not inputs.is_plugin:
+        with suppress(PreflightError):
+            for _, args in islice(inputs.items.runnable(), _MAX_ITEMS):
+                yield inputs.effects(args)
 
 
 def _key_orders(value: object) -> Iterator[list[str]]:

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
@@ -39,19 +39,6 @@ _DESTINATION_PARAM = re.compile(r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|ou
 _MAX_PATH_CHARS = 1024
 
 
-class Claim(Protocol):
-    """The value that a task gives to one aspect of an object, as a built-in declares it."""
-
-    @property
-    def subject(self) -> tuple[object, ...]: ...
-    @property
-    def aspect(self) -> str: ...
-    @property
-    def value(self) -> object: ...
-    @property
-    def partial(self) -> bool: ...
-
-
 ListPaths = Callable[[Sequence[Touch], TaskContext], Awaitable[dict[str, str]]]
 """Maps what is at some paths of the target to stamps that change with it."""
 
@@ -73,11 +60,9 @@ class ModuleInputs(NamedTuple):
     own_digests: Callable[[], Mapping[str, str]] = dict
     is_command: bool = False  # its params are the user's code
     waits: bool = False
-    edits_lines: bool = False
     check_sources: tuple[str, ...] = ()
-    effects: Callable[[Args], Effects] | None = None
+    effects: Callable[[Args], Effects] = undeclared
     intent: Callable[[Args], str] | None = None
-    claims: Callable[[Args], Iterable[Claim]] | None = None
     list_paths: ListPaths | None = None
 
 
@@ -104,9 +89,10 @@ class TaskInputs:
 
     def effects(self, args: Args) -> Effects:
         """Return what an item with these params reads, writes and deletes."""
+        effects = self.module.effects(args)
         if self.spec.read_only and self.module.is_command:
-            return Effects((READS_EVERYTHING,))
-        return (self.module.effects or undeclared)(args)
+            return effects._replace(touches=(READS_EVERYTHING,), reach="declared")
+        return effects
 
     async def list_paths(self, touches: Sequence[Touch], ctx: TaskContext) -> dict[str, str]:
         if not touches or self.module.list_paths is None:

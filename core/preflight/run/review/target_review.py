@@ -74,10 +74,10 @@ class TargetReview(msgspec.Struct):
     def is_refused(self, key: str) -> bool:
         return key in self._refused_keys
 
-    def require_no_refused_path(self, command: Mapping[str, object]) -> None:
+    def require_no_refused_path(self, command: Mapping[str, object], start_folder: str) -> None:
         """Hold back a command whose params name a path in what a refused task changes."""
         for path, key in self._refused_paths.items():
-            if _names_path(command, path):
+            if _names_path(command, start_folder, path):
                 raise not_as_reviewed(f"it uses {path}, and {self.withheld[key]} was refused")
 
     def refused_before(self, effects: Effects, waits_for: set[str]) -> str:
@@ -114,11 +114,11 @@ def _prepares_for(task: EarlierTask, later: Effects) -> bool:
     )
 
 
-def _names_path(command: Mapping[str, object], path: str) -> bool:
-    """Return whether a param has ``path`` or one below it, in full or from ``working_dir``."""
+def _names_path(command: Mapping[str, object], start_folder: str, path: str) -> bool:
+    """Return whether a param has ``path`` or one below it, in full or from ``start_folder``."""
     spellings = [normal_path(path, windows=True)]  # which ignores case and the kind of slash
-    if isinstance(folder := command.get("working_dir"), str):
-        start = normal_path(folder, windows=True)
+    if start_folder:
+        start = normal_path(start_folder, windows=True)
         spellings.append(posixpath.relpath(f"/{spellings[0]}", f"/{start}"))
     text = re.sub(r"[\\/]+", "/", "\n".join(texts_in(command))).lower()
     patterns = (rf"(?<![\w./-])(\./)?{re.escape(name)}(?![\w.-])" for name in spellings)

@@ -203,7 +203,8 @@ class TaskReview:
             self._compare_findings(self._expected, self._compare_inputs(self._expected))
             if self._inputs.module.is_command:
                 for args in self._inputs.items.known_args().values():
-                    self._target.require_no_refused_path(args)
+                    start_folder = self._inputs.effects(args).start_folder
+                    self._target.require_no_refused_path(args, start_folder)
         if self._bound is not None:
             for name in self._bound.sources:
                 if await self._has_changed(name, self._bound):

@@ -9,9 +9,9 @@ from preflight.events.types import Basis
 
 
 class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
-    """A command that did not succeed, so its ``creates`` path may be incomplete.
+    """A command that did not succeed, so the path that guards it may be incomplete.
 
-    ``creates`` is the digest of that param as written. ``owner`` identifies the run that started
+    ``creates`` is the digest of that path as written. ``owner`` identifies the run that started
     the command, until the command ends. In a loop, ``incomplete_paths`` holds the digests of the
     paths to make again. Without it, all items but the indexes in ``finished_items`` run again.
     """
@@ -56,7 +56,7 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
 
     ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``due`` lists
     the keys of the ``on_change`` tasks that still have to run, and ``triggers`` explains why.
-    ``in_progress`` holds the ``creates`` tasks that are being applied, or were when a run died.
+    ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
     """
 
     version: int

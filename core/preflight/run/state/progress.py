@@ -13,7 +13,7 @@ from preflight.run.state.model import PartialApply, TaskState, Trigger
 
 
 class _IncompletePaths(msgspec.Struct):
-    """The digests of the ``creates`` paths of a loop that cannot be trusted."""
+    """The digests of the guards of a loop that cannot be trusted."""
 
     from_earlier_runs: list[str]  # those that this run does not make
     by_item: dict[int, str]
@@ -40,9 +40,9 @@ class TargetProgress(msgspec.Struct):
     """For each handler, its causes in earlier runs, and the digests of their changed items."""
 
     in_progress: set[str] = set()
-    """The ``creates`` tasks that this run is applying."""
+    """The guarded tasks that this run is applying."""
     inherited: dict[str, PartialApply] = {}
-    """The ``creates`` tasks that earlier runs left half applied."""
+    """The guarded tasks that earlier runs left half applied."""
     finished_items: dict[str, list[int]] = {}
     incomplete: dict[str, _IncompletePaths] = {}
 

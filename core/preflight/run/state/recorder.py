@@ -16,8 +16,8 @@ a later run reaches the handler                that run *claims* it: it becomes 
 
 Concurrent runs neither act on a trigger that has a live owner, nor remove it.
 
-A task with ``creates`` is marked as in progress before its change in the same way. If its command
-fails or its run dies, the next run does not trust that path.
+A task with a *guard*, a path whose existence shows that it is done, is saved as in progress before
+its change in the same way. If it fails or its run dies, the next run does not trust that path.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ from preflight.events import (
     TaskFinished,
     TaskStarted,
 )
+from preflight.interfaces.effects import Guard
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
@@ -65,6 +66,7 @@ class StateRecorder:
     saved in the background and when a target finishes. ``is_active`` reports whether another run,
     given by its id, is alive. A ``read_only`` recorder still tracks which handlers are due.
     ``key_problem`` is set if it is read-only only because the project's key is unavailable.
+    ``guards`` holds those of the tasks that have one, as written, by key.
     """
 
     name = "the state"
@@ -76,6 +78,7 @@ class StateRecorder:
         tasks: Sequence[TaskSpec],
         digests: Digests,
         *,
+        guards: Mapping[str, Guard],
         run_id: str,
         is_active: Callable[[str], bool],
         emit: Callable[[Event], None],
@@ -87,12 +90,8 @@ class StateRecorder:
         self._tasks = {task.key: task for task in tasks}
         self._handlers = Handlers(tasks, digests)
         self._digests = digests
-        self._creates = {
-            task.key: digests.of_value(task.params["creates"])
-            for task in tasks
-            if "creates" in task.params
-        }
-        self.tracked_tasks = frozenset([*self._handlers.by_cause, *self._creates])
+        self._guards = {key: digests.of_value(guard.path) for key, guard in guards.items()}
+        self.tracked_tasks = frozenset([*self._handlers.by_cause, *self._guards])
         self._owner = f"{run_id}/{secrets.token_hex(4)}"  # --run-id may reuse the id of a dead run
         self._is_active = is_active
         self._emit = emit
@@ -118,7 +117,9 @@ class StateRecorder:
             del self._progress[event.target]
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
-        """Return the ``creates`` tasks that earlier runs left half applied."""
+        """Return the guarded tasks that earlier runs left half applied."""
+        if not self._guards:
+            return {}
         try:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
@@ -127,7 +128,7 @@ class StateRecorder:
         inherited = self._progress[target].inherited = {
             key: partial
             for key, partial in (*failed.items(), *state.in_progress.items())
-            if partial.creates == self._creates.get(key) and not self._is_alive(partial.owner)
+            if partial.creates == self._guards.get(key) and not self._is_alive(partial.owner)
         }
         return dict(inherited)
 
@@ -145,9 +146,9 @@ class StateRecorder:
             if handler not in progress.due or task in self._tasks[handler].reads
         }
         progress.triggers.update({(handler, task) for handler in handlers})
-        if task in self._creates:
+        if task in self._guards:
             progress.in_progress.add(task)
-        if not handlers and task not in self._creates:
+        if not handlers and task not in self._guards:
             return ""
         outcome = await asyncio.to_thread(self._write, target, progress)
         self._warn(target, progress, outcome)
@@ -195,7 +196,7 @@ class StateRecorder:
         if event.status in ("ok", "skipped"):
             progress.changing_items.get(event.task, {}).pop(event.index, None)
         is_complete = event.status in ("ok", "changed") or event.never_started
-        if event.task in self._creates and is_complete:
+        if event.task in self._guards and is_complete:
             progress.mark_complete(event.task, event.index)
             if event.task in progress.in_progress:
                 self._save(event.target)  # at once, or a kill would repeat the item
@@ -228,7 +229,7 @@ class StateRecorder:
             self._timer = asyncio.get_running_loop().call_later(0, self._save_next)
 
     def _partial_apply(self, event: TaskFinished, progress: TargetProgress) -> PartialApply | None:
-        if event.task not in self._creates or event.status not in ("failed", "cancelled"):
+        if event.task not in self._guards or event.status not in ("failed", "cancelled"):
             return None
         if event.never_started:
             return None
@@ -239,7 +240,7 @@ class StateRecorder:
     def _snapshot(self, task: str, progress: TargetProgress, owner: str = "") -> PartialApply:
         finished = list(progress.finished_items.get(task, ()))
         return PartialApply(
-            creates=self._creates[task],
+            creates=self._guards[task],
             finished_items=finished,
             owner=owner,
             incomplete_paths=progress.incomplete_paths(task),
@@ -310,7 +311,7 @@ class StateRecorder:
         in_progress = {
             key: partial
             for key, partial in stored.in_progress.items()
-            if key in self._creates
+            if key in self._guards
             and partial.owner != self._owner
             and not (key in progress.results and progress.inherited.get(key) == partial)
         }

@@ -5,7 +5,7 @@ A retry leaves out the tasks that are done. That is sound under four conditions:
 1. Those tasks, with their variables and sources, are still what they were.
 2. No remaining task changes what a later, completed task has dealt with.
 3. The files that they have put in order still are, although the operator has been fixing things.
-4. A ``stat`` or ``read_only`` command that runs again, because its result is needed, finds what it
+4. A task that only reads, and runs again because its result is needed, finds what it
    found before the earlier run made its changes.
 
 The first three are tested before the target's first task, and refuse the target. The last fails
@@ -32,6 +32,7 @@ from preflight.interfaces.effects import (
     undeclared,
 )
 from preflight.plan.planner import CompletedTask, TargetPlan
+from preflight.project.nested import as_dict
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import Result, Unavailable
 from preflight.run.context import TargetContext, discard_event, discard_lines
@@ -71,12 +72,21 @@ def without_differences(
 
 
 def _without(result: Result, fields: Collection[str]) -> Result:
-    """Hide the fields, also in the copy of them that ``stat`` offers under its own name."""
+    """Hide the fields. One that only repeats the others stays, with the same fields hidden."""
     hidden: dict[str, object] = dict.fromkeys(fields, _DIFFERS)
-    if "stat" in hidden and "stat" in set(result):
-        copy = Result(f"{result.path}.stat", cast("Mapping[str, object]", result["stat"]))
-        hidden["stat"] = _without(copy, set(fields) - {"stat"})
+    for name in set(result).intersection(fields):
+        if copied := _copied_fields(result, name):
+            hidden[name] = _without(Result(f"{result.path}.{name}", copied), set(fields) - {name})
     return result.replace(**hidden)
+
+
+def _copied_fields(result: Result, name: str) -> Mapping[str, object]:
+    """Return the field ``name`` if it is a map of the result's other fields, or else nothing."""
+    with suppress(PreflightError):
+        inner = as_dict(result[name])
+        if all(key in result and result[key] == value for key, value in inner.items()):
+            return inner
+    return {}
 
 
 async def _edit_since(task: CompletedTask, context: TargetContext) -> str:

@@ -409,7 +409,7 @@ class TargetRun:
             key: PartialApply(creates="", finished_items=items)
             for key, items in self._plan.unfinished.items()
         }
-        if not (context.state and any("creates" in task.params for task in self._plan.tasks)):
+        if context.state is None or not context.state.tracked_tasks:
             return retried
         return retried | await context.state.unfinished(self._name)
 

@@ -147,21 +147,21 @@ class ItemScheduler:
 
     async def _check_each(self, window: Sequence[Item], report: OnItemResult) -> None:
         """Check the items. A result that names resources is reported after all earlier ones."""
-        items = {item.index: item for item in window}
-        unreported = deque(items)
+        effects = {item.index: self._effects_of(item.args) for item in window}
+        unreported = deque(effects)
         finished: set[int] = set()
         held_back: dict[int, ItemResult] = {}
 
         def collect(result: ItemResult) -> None:
             finished.add(result.index)
-            if result.resources or self._sources(items[result.index]):
+            if result.resources or _sources(effects[result.index]):
                 held_back[result.index] = result
             else:
-                report(self._schedule(items[result.index], result))
+                report(self._schedule(result, effects[result.index]))
             while unreported and unreported[0] in finished:
                 index = unreported.popleft()
                 if index in held_back:
-                    report(self._schedule(items[index], held_back.pop(index)))
+                    report(self._schedule(held_back.pop(index), effects[index]))
 
         async def check_alone(item: Item) -> None:
             collect(await check_item(item, self._module, self.context_for(item.index)))
@@ -186,22 +186,21 @@ class ItemScheduler:
                 return [ItemResult.of_check(item.index, outcome) for item, outcome in pairs]
         return []
 
-    def _schedule(self, item: Item, result: ItemResult) -> ItemResult:
+    def _schedule(self, result: ItemResult, declared: Effects) -> ItemResult:
         """Find the earlier items that an item must wait for, and keep what its apply needs."""
-        resources, sources = result.resources, self._sources(item)
-        declared = self._effects_of(item.args)
+        resources, sources = result.resources, _sources(declared)
         if sources and not resources and result.failure is not None:  # one may not exist yet
             resources = [touch.resource for touch in declared.changes]
         effects = Effects((*sources, *(Touch("edits", resource) for resource in resources)))
         predecessors = self._order.overlapping(effects)
         if not predecessors and not result.needs_change:
             return result
-        self._order.add(item.index, effects)
+        self._order.add(result.index, effects)
         # Any earlier command of a loop may have made this item's path as well.
         is_command = any(kind == COMMAND for kind, *_ in resources)
         tests_path = any(touch.verb == "tests" for touch in declared.touches)
         may_be_created = self._items.is_loop and is_command and tests_path
-        self._checked[item.index] = CheckedItem(
+        self._checked[result.index] = CheckedItem(
             resources=resources,
             predecessors=predecessors,
             reusable_state=None if predecessors else self._keep_state(result),
@@ -215,10 +214,6 @@ class ItemScheduler:
             return None
         self._kept_states += 1
         return check.state
-
-    def _sources(self, item: Item) -> list[Touch]:
-        """Return the paths on the target that an item names in order to read them."""
-        return [touch for touch in self._effects_of(item.args).reads if touch.path]
 
     async def _apply_each(
         self, window: Sequence[Item], apply_item: Callable[[Item, CheckedItem], Awaitable[None]]
@@ -251,3 +246,8 @@ class ItemScheduler:
         async with asyncio.TaskGroup() as group:
             for item in items:
                 group.create_task(run(item))
+
+
+def _sources(effects: Effects) -> list[Touch]:
+    """Return the paths on the target that an item names in order to read them."""
+    return [touch for touch in effects.reads if touch.path]

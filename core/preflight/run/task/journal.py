@@ -20,8 +20,6 @@ from preflight.run.state.model import PartialApply
 from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.task.task_report import TaskReport
 
-_CREATES_PARAMS = ("creates", "working_dir", "dest")  # a relative path depends on the last two
-
 
 class TaskJournal:
     """``earlier`` is set if an earlier run left the task half applied."""
@@ -73,7 +71,7 @@ class TaskJournal:
                 context.target.name,
                 self._inputs.spec.key,
                 self._registered_items(due),
-                self._created_paths(due),
+                self._guard_paths(due),
             )
             if problem:
                 report.never_started.update(i for i in due if not self.is_half_applied(i))
@@ -120,18 +118,19 @@ class TaskJournal:
             return {}
         return {index: digests.of_value(items.loop.values[index]) for index in due}
 
-    def _created_paths(self, due: Sequence[int]) -> dict[int, str]:
-        """Return the digests of the ``creates`` paths of the due items of a loop."""
-        if not self._inputs.items.is_loop or "creates" not in self._inputs.spec.params:
+    def _guard_paths(self, due: Sequence[int]) -> dict[int, str]:
+        """Return the digests of the guards of the due items of a loop."""
+        inputs = self._inputs
+        if not inputs.items.is_loop or inputs.effects(inputs.spec.params).guard is None:
             return {}
         return {index: self._path_digest(index) for index in due}
 
     def _path_digest(self, index: int) -> str:
-        """Identify an item by its ``creates`` path, which survives edits of the list."""
+        """Identify an item by its guard, which survives edits of the list."""
         if (digests := self._context.digests) is None:
             return ""
-        args = self._inputs.items.args(index)
-        return digests.of_value([args.get(name) for name in _CREATES_PARAMS])
+        guard = self._inputs.effects(self._inputs.items.args(index)).guard
+        return digests.of_value(list(guard or ()))
 
 
 def _discard(*_: object) -> None:

@@ -152,7 +152,7 @@ class TaskResults:
 
 
 class ReadingModule:
-    """Wraps a module that only reads, such as ``stat``, to capture what its check finds."""
+    """Wraps a module that only reads, to capture what its check finds."""
 
     def __init__(self, module: Module, results: TaskResults) -> None:
         self._module = module

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events import Counts, ItemFinished, TargetFinished, TaskFinished, TaskStarted
+from preflight.modules.support.effects import guard_of
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files
 from preflight.run.state.digests import Digests
@@ -47,6 +48,9 @@ class Run:
             "site.yml",
             tasks,
             DIGESTS,
+            guards={
+                task.key: guard for task in tasks if (guard := guard_of(task.params)) is not None
+            },
             run_id=name,
             is_active=alive.__contains__,
             emit=lambda event: self.warnings.append(event.summary),
