@@ -1,7 +1,4 @@
-r"""Unpacks a zip, tar, tar.gz, tar.bz2 or tar.xz file.
-
-Each run compares the folder with the archive by content and restores what is missing or changed;
-other files stay. All files are verified before the first is moved into place.
+"""Unpacks a zip, tar, tar.gz, tar.bz2 or tar.xz file.
 
 ```yaml
 - name: Player
@@ -12,35 +9,46 @@ other files stay. All files are verified before the first is moved into place.
     exclude: [__MACOSX, "*.pdb"]
 ```
 
+Each run compares the folder with the archive, and restores what is missing or changed. Other files
+stay. All files are verified before the first is moved into place.
+
+A check lists all of `dest`, so give each archive its own folder, or set `creates`.
+
 ## Differences from tar and unzip
 
-- No entry is ever written outside `dest`. An absolute name, `..` or an entry below a link refuses
-  the whole archive. Devices, links that may point outside, and all symbolic links on Windows must
-  be excluded.
-- An entry never replaces one of another kind, in `dest` or in the archive. It is also an error if
-  `strip_components` gives two files the same name, or if no entry is left.
-- New entries get the archive's mode, without setuid, setgid or write access for group and others.
-  Existing ones keep their [permissions](sync.md#permissions). Hard links become copies, and
-  modification times are not kept.
-- `.git`, `lost+found` and the other names that are [always excluded](../transfers.md#excludes)
-  are not unpacked.
-- Names must be [legal on the target](../transfers.md#sources-and-names), and in a tar file UTF-8.
-  In a zip file, a name that is not UTF-8 is read as code page 437, with a warning, unless you set
-  `encoding`. A backslash separates folders if the zip file was made on Windows,
-  or if the target's file system forbids it in names.
+Nothing is ever written outside `dest`. The whole archive is refused if it has an absolute name, a
+`..` or an entry below a link. You must exclude devices and links that may point outside. On
+Windows, exclude all symbolic links.
+
+- An entry never replaces one of another kind, such as a folder with a file.
+- The task fails if `strip_components` gives two files the same name, or if nothing is left to
+  unpack.
+- New entries get their mode from the archive, minus setuid, setgid and write access for the group
+  and others. Existing ones keep their [permissions](sync.md#permissions).
+- Hard links become copies. Owners and modification times are not copied.
+- Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
+
+## File names
+
+Names must be [legal on the target](../transfers.md#sources-and-names). In a tar file, they must be
+UTF-8.
+
+Windows Explorer writes zip files in the code page of its language. Set `encoding` for those.
+Otherwise, names that are not UTF-8 are read as code page 437, with a warning.
+
+A backslash separates folders if the zip file was made on Windows, or if the target forbids it in
+names.
 
 ## Archives on the target
 
-The controller fetches each version of a `remote_src` once to examine it, also in a dry run, and
-remembers its index. The target then unpacks it with `tar`, `unzip` or .NET. If it cannot, as with
-tar on Windows, the files travel through the controller. On a slow line, prefer `src`.
+On a slow line, prefer `src`. The controller fetches each version of a `remote_src` once to examine
+it, even in a dry run. The target then unpacks it with `tar`, `unzip` or .NET. If it cannot, as with
+tar files on Windows, the controller sends the files back.
 
 ## Limits
 
-An archive may hold 100,000 entries and 1 TB, in folders up to 200 deep. A name may have 4,096
-characters, all names together 20 million, and a tar header 1 MiB.
-
-A check lists all of `dest`, so give an archive its own folder, or set `creates`.
+An archive may hold 100,000 entries and 1 TB, in folders up to 200 deep. One name may have 4,096
+characters, and all names together 20 million. A tar header may have 1 MiB.
 """
 
 from __future__ import annotations
@@ -138,25 +146,25 @@ stage() {
 
 class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
-    """The folder on the target. Created if missing."""
+    """The folder on the target. It is created if it is missing."""
     src: ControllerPath | None = None
-    """An archive on the controller. It is unpacked there and the files that differ are sent, so
-    the target needs no unpacker."""
+    """An archive on the controller. It is unpacked there, and only the files that differ are
+    sent."""
     remote_src: Path_ | None = None
-    """Instead of `src`: an archive on the target."""
+    """An archive on the target, instead of `src`."""
     strip_components: Annotated[int, Meta(ge=0)] = 0
-    """The number of leading folders to remove from each name. As with `tar`, `./` counts as one,
+    """The number of leading folders to remove from each name, as with `tar`. `./` counts as one,
     and files that are not that deep are left out."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#excludes) for the names that remain. One without a slash also
-    matches stripped folders such as `__MACOSX`, unless that would leave nothing."""
+    """[Patterns](../transfers.md#excludes) for what to leave out, applied after stripping. A plain
+    name such as `__MACOSX` also matches a stripped folder, unless that would exclude everything."""
     encoding: str | None = None
-    """The code page of a zip file's names, unless they are marked as UTF-8. Windows Explorer uses
-    that of its language, such as `cp850` in Western Europe or `cp932` in Japan."""
+    """The code page of a zip file's [names](#file-names), such as `cp850` in Western Europe or
+    `cp932` in Japan."""
     creates: Path_ | None = None
-    """A path, absolute or in `dest`, whose existence means that there is nothing to do."""
+    """If this path exists, the task does nothing. A relative path starts in `dest`."""
     owner: Account | None = None
-    """POSIX only: the owner of the entries, including links. Owners in the archive are ignored."""
+    """POSIX only: the owner of the entries, including links."""
     group: Account | None = None
     """POSIX only: their group."""
 

@@ -1,6 +1,4 @@
-"""Fails unless conditions hold.
-
-It changes nothing, so it also runs in a dry run and needs no approval in a review.
+"""Fails unless your conditions are true.
 
 ```yaml
 - name: Look for the films
@@ -14,10 +12,12 @@ It changes nothing, so it also runs in a dry run and needs no approval in a revi
     fail_msg: mount the disk with the films first
 ```
 
+The task changes nothing, so it also runs in a dry run and needs no approval in a review.
+
 ## In a dry run
 
-If the task reads a result while earlier changes are still to be applied, a false condition proves
-nothing. The task is then `ignored` instead of `failed`.
+A condition may be false only because earlier changes have not been applied yet. If it reads a
+task's result while changes are pending, the task is therefore `ignored` instead of `failed`.
 """
 
 from __future__ import annotations
@@ -41,12 +41,12 @@ _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
 
 class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     that: str | bool | list[str | bool]
-    """A [condition](../playbooks.md#conditions-when), or a list of them. They are evaluated in
-    order, up to the first that is false."""
+    """A [condition](../playbooks.md#conditions-when), or a list of them. The first false one fails
+    the task."""
     fail_msg: Scalar | None = None
-    """Advice to show with the condition that is false."""
+    """Advice to show when a condition is false."""
     success_msg: Scalar | None = None
-    """The task's message if all hold."""
+    """The message to show when all are true."""
 
 
 def _bind(args: Args) -> AssertParams:

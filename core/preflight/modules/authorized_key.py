@@ -1,7 +1,5 @@
 r"""Adds or removes the SSH public keys that may log in to an account.
 
-The diff shows their fingerprints.
-
 ```yaml
 - name: The technicians' keys
   become: true
@@ -11,31 +9,37 @@ The diff shows their fingerprints.
       - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFVXmFWSfaLCn8tmPoKWtGxTrhbAwpUsq5lEnGBsL5MZ anna
 ```
 
+The diff shows each key's fingerprint. If a key is already there with other options or another
+comment, its line is replaced.
+
 ## Keys that would not work
 
-A line that sshd rejects is never written: an unknown or malformed option, a damaged key, a
-certificate, an RSA key of less than 1024 bits, or two keys on one line. `ensure: absent` also
-removes keys with such options.
+The task never writes a line that sshd rejects. It refuses bad options, damaged keys, certificates,
+RSA keys under 1024 bits, and two keys on one line.
 
-An expired key, a DSA key and a home folder that others may write to get a warning. `exclusive` is
-refused if only such keys would remain. The task does not read the server's configuration, and
-cannot tell whether `from` includes your address, but warns about a space in it. An sshd with
-`UsePAM no` refuses all keys of a locked account, such as a new one without a password.
+It warns about an expired key, a DSA key, a space in the option `from`, and a home folder that
+others may write to. `exclusive` is refused if no working key would remain, or if loop items would
+remove each other's keys.
+
+The task does not read the server's configuration, or test whether `from` includes your address.
+With `UsePAM no`, sshd refuses all keys of a locked account, such as a new one without a password.
 
 ## On POSIX
 
-The file is `.ssh/authorized_keys` in the account's home. The folder and the file get the account as
-their owner and the modes `0700` and `0600`. Neither may be a link, and the file is limited to
-64 KiB. The write never follows a link, even one that the account creates during the task. The file
-is replaced by a rename, so a bind-mounted one needs `path`. Links in `path` are followed: do not
-point it at a folder of an untrusted account as root.
+The keys go into `~/.ssh/authorized_keys`, which may hold 64 KiB. The account owns the folder and
+the file, with the modes `0700` and `0600`. Neither may be a link, and the task never follows one
+that appears while it runs.
+
+If the file is bind-mounted, name it in `path`. Links in `path` are followed, so as root, do not
+point it into an untrusted account's folder.
 
 ## On Windows
 
-It is the same file in the profile, which exists after the first logon. Members of Administrators
-share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key there opens all their accounts,
-and `exclusive` requires naming that file as `path`. Access is limited to SYSTEM, Administrators and
-the profile's owner. Domain accounts need `path`.
+The file is in the account's profile, which exists after the first sign-in. Only SYSTEM,
+Administrators and the account get access. A domain account needs `path`.
+
+All administrators share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key there opens
+all their accounts. To use `exclusive` on that file, you must name it in `path`.
 """
 
 from __future__ import annotations
@@ -128,19 +132,18 @@ flush .. || :
 
 class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     user: _User
-    """The account. Any but the login account needs `become`."""
+    """The account. You need `become` unless it is the login account."""
     key: str | list[str] | None = None
-    """Lines of an `authorized_keys` file. New options or a new comment replace the key's line. A
-    key may have several lines with different options."""
+    """One or more lines of an `authorized_keys` file. A key may have several lines with different
+    options."""
     src: ControllerPath | None = None
-    """Instead of `key`: a file with such lines on the controller, such as `keys/anna.pub`."""
+    """A file of such lines on the controller, instead of `key`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the keys, whatever their options and comments. It ignores `exclusive`."""
     exclusive: bool = False
-    """Removes all other keys, **including the one that preflight logs in with**. An empty list is
-    refused, and so are loop items that would remove each other's keys."""
+    """Removes all other keys, **including the one that preflight logs in with**."""
     path: Path_ | None = None
-    """Another key file, whose permissions are then up to you."""
+    """A different key file. You must set its permissions yourself."""
 
     def __post_init__(self) -> None:
         if (self.key is None) == (self.src is None):

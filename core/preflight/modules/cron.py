@@ -1,8 +1,5 @@
 """Manages a job or a variable in a crontab.
 
-That is an account's own crontab, or a file in `/etc/cron.d`. All other lines are kept. The target
-needs cron, with its `crontab` program.
-
 ```yaml
 - name: Fetch the films at night
   cron:
@@ -14,31 +11,34 @@ needs cron, with its `crontab` program.
   cron: {variable: MAILTO, value: "", file: exhibit}
 ```
 
+The task edits an account's own crontab, or a file in `/etc/cron.d`. It keeps all other lines. The
+target needs cron and its `crontab` program.
+
 ## Jobs
 
-A job is one line that ends with the comment `# preflight: NAME`. It replaces an equal line without
-the comment, or the job that Ansible has stored under the same name. If someone has commented it
-out, it is restored.
+Each job is marked with the comment `# preflight: NAME`. The task takes over an identical line
+without that comment, or an Ansible job of the same name. It also restores a job that someone has
+commented out.
 
-Write `job` as you would in a shell: each `%` is escaped for you. Versions of cron disagree about a
-backslash before `%` or before another backslash, so put such a command in a script.
+Write `job` as you would in a shell, because each `%` is escaped for you. If the command has a
+backslash before `%` or before another backslash, put it in a script. Versions of cron read those
+differently.
 
-If the schedule limits both the day of the month and the day of the week, cron runs the job when
-either matches. A range must rise: write the night as `22-23,0-6`.
-
-A `name` cannot contain `#`, `%` or a backslash.
+A range cannot span midnight, so write the night as `22-23,0-6`. If you limit both the day of the
+month and the day of the week, cron runs the job when either matches.
 
 ## Variables
 
 A variable applies to all jobs below it, including other people's. A new one goes to the top, and an
-existing one is changed in place. cron does not expand `$NAME` in a value. A value cannot begin or
-end with a space.
+existing one is changed in place. cron does not expand `$NAME` in a value.
 
 ## Files in /etc/cron.d
 
-These need root. A file is removed with its last line. A new one has the mode `0644`, and any that
-receives a secret gets `0600`. The task fails if the file is a link, or if cron would ignore it
-because an account other than root can write to it.
+These files need root. A new one gets the mode `0644`, and any file with a secret gets `0600`. A
+file is deleted when its last line is removed.
+
+The task fails if the file is a link. It also fails if anyone but root can write to the file,
+because cron would ignore it.
 """
 
 from __future__ import annotations
@@ -140,20 +140,20 @@ _FileName = Annotated[
 
 class CronParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _Name | None = None
-    """The name that identifies the job in this crontab."""
+    """Identifies the job in this crontab. It cannot contain `#`, `%` or a backslash."""
     schedule: str | None = None
-    """Minute, hour, day of the month, month and day of the week, as in `"*/15 8-18 * * *"`. Or one
-    of `"@reboot"`, `"@hourly"`, `"@daily"`, `"@weekly"`, `"@monthly"` and `"@yearly"`."""
+    """The minute, hour, day of the month, month and day of the week, as in `"*/15 8-18 * * *"`.
+    `"@reboot"`, `"@hourly"`, `"@daily"`, `"@weekly"`, `"@monthly"` and `"@yearly"` work too."""
     job: str | None = None
     """The shell command, on one line."""
     variable: _Variable | None = None
-    """Instead of `name`: an environment variable, such as `PATH` or `MAILTO`."""
+    """An environment variable to set instead of a job, such as `PATH`."""
     value: Scalar | None = None
-    """The value of that variable."""
+    """The variable's value. It cannot begin or end with a space."""
     user: _Account | None = None
-    """The account that runs the job, by default the task's own. Any other needs root."""
+    """The account that runs the job. The default is the task's own, and any other needs root."""
     file: _FileName | None = None
-    """The name of a file in `/etc/cron.d`, to use instead of the account's crontab."""
+    """A file in `/etc/cron.d` to use instead of the account's crontab."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the job or the variable."""
 

@@ -1,12 +1,12 @@
 """Shows a message or a value.
 
-The text appears without `-v`, and [secrets](../secrets.md#what-is-hidden) in it are masked. The
-task changes nothing, so it also runs in a dry run and needs no approval in a review.
-
 ```yaml
 - debug: {msg: "{{ target.name }} runs {{ facts.os.name }}"}
 - debug: {var: facts.os}
 ```
+
+The text appears even without `-v`, with any [secrets](../secrets.md#what-is-hidden) masked. The
+task changes nothing, so it also runs in a dry run and needs no approval in a review.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class DebugParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     msg: object = None
     """The text to show, up to 65,536 characters. A list or a map is shown as JSON."""
     var: str | None = None
-    """Instead of `msg`: an expression without braces, which is shown with its value."""
+    """An expression to show with its value, instead of `msg`. Write it without braces."""
 
 
 def _validate(args: Args) -> None:

@@ -5,15 +5,13 @@
   directory: {path: /srv/media/films, owner: kiosk, mode: "0755"}
 ```
 
+`mode`, `owner` and `group` apply to the directory itself, not to its contents.
+
 ## Parents
 
-New parents get the `owner` and `group` if they are inside the owner's home or another directory of
-that owner. So `/home/kiosk/.config` belongs to `kiosk`, while a new `/srv/media` above
-`/srv/media/films` belongs to root.
-
-## On Windows
-
-`mode`, `owner` and `group` are refused.
+Missing parents are created. They get your `owner` and `group` only inside that owner's home, or
+inside another directory of that owner. So a new `/home/kiosk/.config` belongs to `kiosk`, but the
+example's `/srv/media` belongs to root.
 """
 
 from __future__ import annotations
@@ -88,19 +86,19 @@ if [ -L "$full" ]; then rm -f -- "$full"; else rm -rf -- "$full"; fi
 
 class DirectoryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: Path_
-    """The directory. Missing parents are created."""
+    """The directory on the target."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes it recursively. System directories are never removed."""
+    """`absent` removes it with all its contents. System directories are never removed."""
     mode: Mode | int | None = None
-    """The octal permissions of the directory, not of its contents."""
+    """POSIX only: the permissions, in octal."""
     owner: Account | None = None
-    """The name or ID of its user. Its contents keep their owners."""
+    """POSIX only: the owner's name or ID."""
     group: Account | None = None
-    """The name or ID of its group."""
+    """POSIX only: the group's name or ID."""
     access: Access = {}
-    """On Windows, [accounts that get access](../windows-modules.md#granting-access)."""
+    """Windows only: the [accounts that get access](../windows-modules.md#granting-access)."""
     only_access: bool = False
-    """On Windows, end inheritance and keep only the accounts in `access`."""
+    """Windows only: removes all rights that `access` does not list."""
 
     def __post_init__(self) -> None:
         parse_mode(self.mode)

@@ -1,9 +1,5 @@
 """Fetches a file over HTTP or HTTPS.
 
-It appears at `dest` only when it is complete and its checksum matches. A dry run does not contact
-the server. A [bundle](../../guides/bundles.md) downloads when it is applied, so use `file` for a
-target without a network.
-
 ```yaml
 - download:
     url: https://media.example.org/player-2.4.zip
@@ -15,29 +11,45 @@ target without a network.
     strip_components: 1
 ```
 
-## Requests
+The file appears at `dest` only when it is complete. Give a `checksum` if you can. Without one, any
+existing file is accepted, and a review cannot vouch for the content.
 
-Both values of `via` give the file that `curl -L` would, with the cookies that redirects set. The
-user agent is `preflight`. These differences are deliberate:
+A dry run does not contact the server. A [bundle](../../guides/bundles.md) downloads when it is
+applied, so use `file` for a target without a network.
 
-- `headers` and credentials never follow a redirect to another host, port or scheme.
-- Without `checksum`, a redirect from HTTPS to HTTP is refused, and an HTML page that is saved under
-  another extension gives a warning.
-- Relative redirects follow RFC 3986 where curl does not, as in a path that starts with `//`.
-- Only the statuses 200 and 203 deliver a file.
-- A file that the server sends with `Content-Encoding: gzip` is fetched again and unpacked, and
-  other compressions are refused. It stays as sent if that matches `checksum`. Without one, it stays
-  if `url` or `dest` has an extension such as `.gz`, or `headers` has `Accept-Encoding`.
-  Unpacking needs room for both forms, and on a POSIX target `gzip`.
+## Which machine downloads
+
+By default, the target fetches the file, which on POSIX needs `curl`. With `via: controller`, the
+controller fetches it and uploads it. Targets that need it at the same time then share one download.
+Progress and `--bandwidth-limit` cover only that upload.
+
+Either machine verifies certificates against its own store.
+
+## Logging in
+
+Put a token in `headers`, as in `Authorization: "Bearer {{ secret('token') }}"`. Headers never
+appear on a command line.
+
+For basic authentication, put `user:password@` before the host in `url`. Escape the password with
+the filters `urlencode | replace('/', '%2F')`.
+
+## Redirects and compression
+
+Redirects are followed [much as by
+`curl -L`](../../internals/mechanics.md#the-requests-of-download). Headers and credentials never
+follow one to another host, port or scheme.
+
+Without a `checksum`, a redirect from HTTPS to HTTP is refused. You also get a warning if an HTML
+page is saved under another extension.
+
+If the server compresses the file with gzip, it is unpacked. That needs room for both forms, and
+`gzip` on a POSIX target. Other compressions are refused.
 
 ## Interruptions
 
-With a `checksum`, a download resumes at once while it makes progress, and on a target also in the
-next run. That run stops a download that a lost connection has left running. If the server rejects
-the request for the rest, the file is fetched whole. A file that does not fit on the disk is
-refused, and its partial data is removed.
-
-Progress and `--bandwidth-limit` cover only the upload from the controller.
+With a `checksum`, an interrupted download resumes at once, as long as it makes progress. With
+`via: target`, it also resumes in the next run. If the file does not fit on the disk, the task fails
+and removes the partial data.
 """
 
 from __future__ import annotations
@@ -106,28 +118,23 @@ _Checksum = Annotated[
 
 class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     url: str
-    """The address. It may start with `user:password@` for basic authentication; escape the password
-    with the filters `urlencode | replace('/', '%2F')`. Certificates are
-    verified against the store of the machine that fetches it."""
+    """The address of the file."""
     dest: Path_
     """The file on the target. Missing parents are created."""
     checksum: _Checksum | None = None
-    """The SHA-256, with or without `sha256:`. A file that differs is downloaded again. Without it,
-    any existing file is accepted, and a review cannot vouch for the content."""
+    """The SHA-256, with or without `sha256:`. An existing file that differs is downloaded again."""
     headers: dict[str, Scalar] = {}
-    """Request headers, whose values may hold [secrets](../secrets.md), as in
-    `Authorization: "Bearer {{ secret('token') }}"`. They appear on no command line."""
+    """Request headers, which may hold [secrets](../secrets.md)."""
     via: Literal["target", "controller"] = "target"
-    """The machine that fetches it. A POSIX target needs `curl`. The controller uploads the file,
-    and targets that need it at the same time share one download."""
+    """The machine that fetches the file."""
     timeout: Duration = "1m"
-    """The maximum time without data from the server."""
+    """How long the server may stay silent."""
     mode: Mode | int | None = None
-    """The octal permissions, as for [file](file.md#permissions). POSIX only."""
+    """POSIX only: the [permissions](file.md#permissions), in octal."""
     owner: Account | None = None
-    """The name or ID of its user. POSIX only."""
+    """POSIX only: the owner's name or ID."""
     group: Account | None = None
-    """The name or ID of its group. POSIX only."""
+    """POSIX only: the group's name or ID."""
 
     def __post_init__(self) -> None:
         if self.dest.endswith(("/", "\\")):

@@ -1,38 +1,34 @@
 r"""Writes, copies or removes a file.
 
-At most one of `content`, `content_template`, `src` and `remote_src` may be set. Without them, an
-existing file keeps its content, and a missing one is created empty.
-
 ```yaml
 - name: Player settings
   file: {dest: /etc/player.conf, content: "volume=80\n", mode: "0644"}
 ```
 
+The content comes from one of `content`, `content_template`, `src` and `remote_src`. Without any of
+them, an existing file keeps its content, and a missing one is created empty.
+
 ## Permissions
 
-An existing file keeps the mode, owner and group that you omit. A new file gets mode 0644, or 0755
-if its source is executable. If the source is private and the copy will not be, the task warns
-unless you set `mode`. A file that holds a secret
-[needs a `mode`](../secrets.md#files-with-a-secret-in-them) too.
+An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
+or 0755 if its source is executable. Set a `mode` if the source is private or
+[holds a secret](../secrets.md#files-with-a-secret-in-them). Otherwise the task warns when the copy
+would be readable by others.
 
 As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
 
-Only root can keep the owner when it replaces another account's file. For any other login, the file
-becomes its own, with a warning.
+Only root can replace another account's file and keep its owner. Any other account becomes the new
+owner, with a warning.
 
 ## Validating new content
 
-`validate` is a program and its arguments, run on the target without a shell. `%s` stands for a
-temporary file with the new content and the final name, mode and owner. It is in a hidden folder
-beside the destination, so relative includes do not resolve. Unless the program exits with 0, the
-task fails with its output and the old file stays. A dry run writes nothing, so it does not
-validate. If you start a shell yourself, pass `%s` as a separate argument, not inside the script.
+`validate` protects a file that must never be broken, such as `sudoers`. The command runs on the
+target, without a shell. Unless it exits with 0, the task fails with its output, and the old file
+stays. A dry run does not validate.
 
-## On Windows
-
-`mode`, `owner` and `group` are refused. A diff shows content only if the ACL lets Everyone, Users,
-Authenticated Users or Interactive read the file, or with `show_diff: true`. For a new file, the
-nearest existing folder decides.
+`%s` stands for a temporary file with the new content and the final name, mode and owner. That file
+is in a hidden folder beside `dest`, so relative includes do not work. If you start a shell
+yourself, pass `%s` as a separate argument.
 """
 
 from __future__ import annotations
@@ -118,32 +114,32 @@ _BLOCK_TAG = re.compile(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b")
 
 class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
-    """The file on the target. Missing parents are created as for [directory](directory.md)."""
+    """The file on the target. Missing [parents](directory.md#parents) are created."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the file, and ignores its content and permissions."""
+    """`absent` removes the file. Its content and permissions are then ignored."""
     src: ControllerPath | None = None
-    """A file on the controller to copy. It is searched beside the task's file, beside the playbook,
-    then in the project folder."""
+    """A file on the controller. It is looked up beside the task's file, beside the playbook, then
+    in the project folder."""
     remote_src: Path_ | None = None
-    """A file on the target, or on a share that its account can read, to copy there. The diff shows
-    its checksum."""
+    """A file on the target, or on a share that the target can read. The diff shows its checksum."""
     content: Scalar | None = None
-    """The text of the file. Blocks such as `{% if %}` need a `content_template` file."""
+    """The text of the file. For blocks such as `{% if %}`, use a `content_template` file."""
     content_template: ControllerPath | None = None
-    """A [template](../templates.md) file on the controller, or inline template text as in
+    """A [template](../templates.md) file on the controller. The template's text works too, as in
     Preflight 1.0."""
     mode: Mode | int | None = None
-    """The octal [permissions](#permissions), such as `"0644"`."""
+    """POSIX only: the [permissions](#permissions), in octal."""
     owner: Account | None = None
-    """The name or ID of its user."""
+    """POSIX only: the owner's name or ID."""
     group: Account | None = None
-    """The name or ID of its group."""
+    """POSIX only: the group's name or ID."""
     access: Access = {}
-    """On Windows, [accounts that get access](../windows-modules.md#granting-access)."""
+    """Windows only: the [accounts that get access](../windows-modules.md#granting-access)."""
     only_access: bool = False
-    """On Windows, end inheritance and keep only the accounts in `access`."""
+    """Windows only: removes all rights that `access` does not list."""
     show_diff: bool | None = None
-    """Overrides whether the [diff is hidden](../secrets.md#hidden-diffs)."""
+    """Shows or hides the content in the diff, overriding the rules for
+    [secrets](../secrets.md#hidden-diffs) and [Windows](../windows-modules.md#diffs)."""
     create_only: bool = False
     """Writes the content only if the file is missing. Permissions are still corrected."""
     validate: list[str] | None = None

@@ -1,6 +1,4 @@
-r"""Edits a line or a block and preserves the rest of the file.
-
-Comparisons ignore whitespace around lines, and a replaced line keeps its indentation.
+r"""Edits a line or a block, and keeps the rest of the file.
 
 ```yaml
 - name: Turn off the sound of a Raspberry Pi
@@ -16,45 +14,56 @@ Comparisons ignore whitespace around lines, and a replaced line keeps its indent
       192.0.2.11 sounds
 ```
 
+Use `line` for a line that must be there, and `like` or `regex` to find the one that it replaces. If
+there is none, the line is added at the end, or where `after` or `before` says. Comparisons ignore
+the whitespace around a line, and a replaced line keeps its indentation.
+
 ## Which line is replaced
 
-- If several lines match, the last is replaced, with a warning if another one differs and is no
-  comment. `match` chooses, and ends the warning.
-- If `line` itself does not match the pattern, every match that is no comment is replaced.
-- In a file with the `Match` blocks of sshd, a match above the first block takes precedence, unless
-  `line` is indented or `after` or `match` is set. A line that ends up in a block gets a warning.
-- With `after` or `before`, a match near the anchor takes precedence: above `before`, or from
-  `after` to the next line that starts with the same word, as in `interface wlan0`. A line anywhere
-  else still counts, and is edited or removed there, with a warning.
-- A heading in `after` or `before` names the section with exactly that name, if there is one.
-  `[Seat:*]` never stands for another seat.
+If several lines match, the last is replaced. You get a warning if another match differs and is not
+a comment. Set `match` to choose for yourself. If no line matches `like`, a match that is commented
+out with `#` or `;` is replaced.
+
+If your `line` does not match its own pattern, all matches are replaced, except comments.
+
+With `after` or `before`, a match near that line is preferred. "Near" means above `before`, or from
+`after` to the next line with the same first word, such as `interface`. A match elsewhere is still
+edited or removed, with a warning.
+
+## Sections
+
+A heading in `after`, such as `[all]`, limits the edit to that section. A comment may follow the
+heading in the file. An exact name wins over a pattern, and `[Seat:*]` never stands for another
+seat.
+
+In sshd's configuration, a match above the first `Match` block is preferred, unless you indent
+`line` or set `after` or `match`. If the line ends up inside a block, you get a warning.
+
+## Blocks
+
+A `block` is kept between two marker lines, in which `{mark}` becomes `BEGIN` and `END`. Give each
+block in a file its own `marker`. The task fails if markers are unpaired or repeated.
 
 ## Regular expressions
 
-Write patterns in single quotes, so that YAML keeps their backslashes. A search may take 2 s, or
-1 s per MiB of a larger file.
+Write patterns in single quotes, so that YAML keeps their backslashes. A search may take two
+seconds, or one second per MiB of a larger file.
 
-`replace` works like `sed -E 's/regex/replace/g'`: `^` and `$` match at each line, and `\1` is a
-group, even before a digit. Unlike in sed:
+`replace` works like `sed -E 's/regex/replace/g'`. `^` and `$` match at each line, and `\\` is a
+backslash. `\1` is a group, even before a digit, but is refused in `line`. Unlike in sed:
 
-- `&` is text, and `\g<0>` is the whole match;
-- a match can span lines, because `\s` and `[^…]` match a line break. That gets a warning, unless
-  the pattern has `\n` or `(?s)`;
-- a replacement that would change the file again on the next run is refused.
-
-A backslash in `replace` is written `\\`. `line` is plain text, so a reference to a group of `regex`
-is refused there.
+- `&` is plain text, and `\g<0>` is the whole match.
+- A match can span lines, because `\s` and `[^…]` match a line break. That gives a warning, unless
+  the pattern has `\n` or `(?s)`.
+- A replacement that would change the file again on the next run is refused.
 
 ## Files
 
-The file keeps its line endings and its encoding: UTF-8, or UTF-16 with a BOM. Other bytes are left
-as they are. Above 64 KiB, the diff shows only the part that changes. If its lines end with CR
-alone, only `replace` can edit it.
+The file may have 8 MiB, before and after the edit. Above 64 KiB, the diff shows only the part that
+changes.
 
-## On Windows
-
-A diff shows content only if the ACL lets Everyone, Users, Authenticated Users or Interactive read
-the file, or with `show_diff: true`. For a new file, the nearest existing folder decides.
+The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Other bytes
+are left alone. If lines end with CR alone, only `replace` can edit them.
 """
 
 from __future__ import annotations
@@ -164,38 +173,34 @@ def _digest(content: bytes) -> bytes:
 
 class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: Path_
-    """The file, at most 8 MiB before and after the edit. It is created if it is missing."""
+    """The file. It is created if it is missing, except by `replace`."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the block, or every line that equals `line` or matches `like` or `regex`.
-    It ignores `match`, `before`, and an `after` that is not a section heading."""
+    """`absent` removes the block, or every line that equals `line` or matches the pattern. Only a
+    [section](#sections) in `after` limits that."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
-    """A pattern in which `*` matches any text, and a space any run of spaces and tabs. A matching
-    line is replaced, or else one that is commented out with `#` or `;`."""
+    """A pattern for the line to replace. `*` matches any text, and a space matches any spaces and
+    tabs."""
     after: _Pattern | None = None
-    """A new line is inserted after the last one like this, instead of at the end. A section heading
-    such as `[all]` limits the edit to that section; in the file, a comment may follow it. The task
-    fails if it has to insert a line and nothing matches."""
+    """A pattern. A new line or block goes after its last match, and the task fails if there is
+    none."""
     before: _Pattern | None = None
-    """Instead of `after`: a new line is inserted before the last one like this."""
+    """Like `after`, but inserts before the match."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
-    """Instead of `like`: a Python regular expression, searched in each line."""
+    """A Python regular expression to search for in each line, instead of `like`."""
     replace: Scalar | None = None
-    """Instead of `line`: the text for every match of `regex` in the file, which must exist."""
+    """The text that replaces every match of `regex`, instead of a `line`."""
     block: str | None = None
-    """Instead of `line`: text to keep between two marker lines. `after` or `before` places a new
-    block, and an empty one is removed."""
+    """Several lines, instead of a `line`. An empty block is removed."""
     marker: _Pattern | None = None
-    """The marker line, `# {mark} PREFLIGHT BLOCK` by default; `{mark}` becomes `BEGIN` and `END`.
-    Each block in a file needs its own. Unpaired or repeated markers fail the task."""
+    """The marker of the block. The default is `# {mark} PREFLIGHT BLOCK`."""
     match: Literal["first", "last", "all"] | None = None
-    """Which matches of `like` or `regex` are replaced; the last by default. `first` also applies
-    to `after` and `before`."""
+    """Which matching lines are replaced. `first` also applies to `after` and `before`."""
     validate: list[str] | None = None
     """A command that must [accept the new content](file.md#validating-new-content) first."""
     show_diff: bool | None = None
-    """Overrides whether the [diff is hidden](../secrets.md#hidden-diffs)."""
+    """Shows or hides the content in the diff, as for [file](file.md)."""
 
     def __post_init__(self) -> None:
         specified = {name for name in self.__struct_fields__ if getattr(self, name) is not None}

@@ -1,40 +1,47 @@
 """Opens or blocks ports in the firewall.
 
-An inbound `allow` rule without ports, addresses or a program opens everything. It gets a warning
-unless it says `ports: any`.
-
 ```yaml
 - name: SSH from the office
   firewall_rule: {name: SSH, ports: 22, remote_addresses: 192.0.2.0/24}
 ```
 
+An inbound `allow` rule without ports, addresses or a program opens everything. The task warns about
+that, unless you write `ports: any`.
+
 ## On Linux
 
-The module uses firewalld (0.9 or later) if it is running, and otherwise ufw. The task describes the
-whole rule, so an omitted param returns to its default. `block` wins over `allow`.
+The task describes the whole rule, so a param that you leave out returns to its default. `block`
+wins over `allow`.
 
-A change is refused if it would block the current SSH connection, or could remove its last
-permission. A local run protects the SSH session that it runs in, or else all open ones. The guard
-does not know about a VPN or tunnel that carries the connection.
+A change is refused if it could lock out the current SSH connection. A local run protects the SSH
+session that it runs in, or else all open ones. This guard cannot see a VPN or tunnel that carries
+your connection.
 
-- **ufw** stores the name as the comment `preflight: NAME`. It holds only one entry for the same
-  traffic, so a hand-made one is replaced, as the diff shows. The module does not enable ufw or set
-  its default policy; while ufw is inactive, the task warns. The saved rules are compared, so a
-  direct change with `iptables` goes unnoticed.
-- **firewalld** gets one policy per rule, named `pf-` plus a hash, which applies to all zones. A
-  change reloads firewalld, which discards its unsaved settings. A rule cannot have both `ports` and
-  `remote_ports`. The policies have been tested with the configuration tools of firewalld 1.3, but
-  not with a running firewalld.
+The module uses firewalld if that is running, and otherwise ufw.
+
+### ufw
+
+The module does not enable ufw or set its default policy. It warns while ufw is inactive.
+
+A rule has the comment `preflight: NAME`, and replaces any hand-made rule for the same traffic. Only
+the saved rules are compared, so a direct change with `iptables` goes unnoticed.
+
+### firewalld
+
+Each rule becomes a policy for all zones, named `pf-` plus a hash. That needs version 0.9 or later.
+A rule cannot have both `ports` and `remote_ports`. Every change reloads firewalld, which discards
+its unsaved settings.
+
+This was tested with the configuration tools of firewalld 1.3, but not with a running firewalld.
 
 ## On Windows
 
-An existing rule is edited in place: it is enabled, gets the `action`, and keeps every other setting
-that the task does not name. The other defaults apply to new rules.
+An existing rule is enabled and gets the `action`. It keeps every other setting that you leave out,
+so the other defaults apply only to new rules. To drop a rule's `program`, remove the rule first. An
+ICMP rule loses its ICMP types if you change its protocol.
 
-If several rules have the name, the task edits those that match its `direction`, `protocol` and
-`program`, or else all of them. `ensure: absent` removes them all.
-
-An ICMP rule that changes its protocol loses its ICMP types, and is disabled during the edit.
+If several rules have the same name, the task edits those that match its `direction`, `protocol` and
+`program`. If none does, it edits them all. `ensure: absent` removes them all.
 """
 
 from __future__ import annotations

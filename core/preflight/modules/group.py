@@ -1,11 +1,11 @@
-"""Creates and removes a local group.
-
-To add members, use `groups` of [user](user.md).
+"""Creates or removes a local group.
 
 ```yaml
 - name: Those who may change the films
   group: {name: media}
 ```
+
+To add members, use the `groups` param of [user](user.md).
 """
 
 from __future__ import annotations
@@ -44,11 +44,11 @@ class GroupParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     name: GroupName
     """The group."""
     ensure: Literal["present", "absent"] = "present"
-    """An account's primary group and the built-in groups of Windows cannot be removed."""
+    """`absent` removes the group, unless it is an account's primary group or built into Windows."""
     gid: AccountId | None = None
-    """The group ID. Existing files keep the old one. Not on Windows."""
+    """POSIX only: the group ID. Existing files keep the old one."""
     system: bool = False
-    """Gives a new group an ID from the system range. Not on Windows."""
+    """POSIX only: gives a new group an ID from the system range."""
 
 
 class Group(msgspec.Struct, frozen=True, kw_only=True):

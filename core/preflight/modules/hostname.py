@@ -7,18 +7,18 @@
 
 ## On Linux
 
-The name applies at once and is saved in `/etc/hostname`. Unless `/etc/hosts` lists it already, it
-replaces the old name on the line for `127.0.1.1`, which is added if necessary. Other lines and
-aliases are kept.
+The name applies at once, and is saved in `/etc/hostname`. If `/etc/hosts` does not list it yet, it
+replaces the old name on the line for `127.0.1.1`. That line is added if necessary, and aliases are
+kept.
 
-cloud-init, as on Raspberry Pi OS and Ubuntu Server, can restore the old name at each boot. If it is
-installed, `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg` tells it to keep the new one. User
-data that sets `preserve_hostname` or `fqdn` overrides that file.
+Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. The
+task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`. User data that sets
+`preserve_hostname` or `fqdn` still overrides it.
 
 ## On Windows
 
-The name applies after a [reboot](reboot.md). The module takes no credentials for renaming a domain
-member.
+The name applies after a [reboot](reboot.md). You cannot pass credentials for renaming a member of a
+domain.
 """
 
 from __future__ import annotations
@@ -93,7 +93,7 @@ grep -qsxF "$name" /etc/hostname || rewrite /etc/hostname echo "$name"
 
 class HostnameParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _HostName
-    """Up to 64 letters, digits, hyphens and dots. On Windows, up to 15, without dots."""
+    """Up to 64 letters, digits, hyphens and dots. Windows allows 15, and no dots."""
 
 
 class HostNames(msgspec.Struct, frozen=True, kw_only=True):

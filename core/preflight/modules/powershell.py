@@ -1,9 +1,5 @@
 """Runs a PowerShell script.
 
-It runs on every apply, unless a check script or `creates` shows that it is not needed. The task
-fails if the last program in the script fails, unless the script ends with `exit 0`. Targets other
-than Windows need `pwsh`.
-
 ```yaml
 - name: Empty the print queue
   powershell:
@@ -12,14 +8,18 @@ than Windows need `pwsh`.
     stop_on_error: true
 ```
 
-A template puts its value into the script as code. To keep it text, write
+The script runs on every apply, unless a check script or `creates` shows that it is not needed. The
+task fails if the script's last program fails. To ignore that, end with `exit 0`.
+
+A template puts its value into the script as code. To keep it as text, write
 `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
 
-## On Windows
+Windows runs the script in Windows PowerShell 5.1. Other targets need `pwsh`.
 
-The script runs in Windows PowerShell 5.1, which every supported version includes. `Start-Process`
-needs `-Wait`: otherwise its program may be killed when the connection closes. Run a lasting program
-as a [scheduled_task](scheduled_task.md) or a service.
+## Starting programs on Windows
+
+Give `Start-Process` the option `-Wait`, or its program may be killed when the connection closes. To
+keep a program running, use a [scheduled_task](scheduled_task.md).
 """
 
 from __future__ import annotations
@@ -146,22 +146,24 @@ class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown
     file: ControllerPath | None = None
     """A script file on the controller."""
     args: list[Scalar] = []
-    """The script's `$args`. PowerShell reads `-Name:value` as a name and a value, so `$args` has
-    two items for it. `--name=value` stays whole."""
+    """The script's `$args`. PowerShell splits `-Name:value` into two items, but leaves
+    `--name=value` whole."""
     check_script: Script | None = None
-    """A script that decides whether a change is needed. It ends with `$true`, `$false` or
+    """A script that says whether a change is needed. It must end with `$true`, `$false` or
     `@{needs_change = …; message = …}`."""
     check_file: ControllerPath | None = None
-    """The same, as a file on the controller. It may be `file`: the check receives no `args`."""
+    """A check script in a file on the controller. It gets no `args`, so it can be the same file as
+    `file`."""
     creates: Path_ | None = None
-    """As for [shell](shell.md); a check script overrides it."""
+    """If this path exists, the script is skipped, as for [shell](shell.md). A check script
+    overrides it."""
     working_dir: Path_ | None = None
     """The working directory."""
     env: dict[str, Scalar] = {}
     """Environment variables."""
     stop_on_error: bool = False
-    """Fail at the first cmdlet error. Otherwise PowerShell continues, and the task succeeds with a
-    warning. In a [health check](../../guides/health.md#checks), the default is `true`."""
+    """Fails at the first cmdlet error, instead of continuing with a warning. In a
+    [health check](../../guides/health.md#checks), the default is `true`."""
 
     def __post_init__(self) -> None:
         if (self.script is None) == (self.file is None):

@@ -1,9 +1,5 @@
 r"""Restarts the target, and waits until it is back.
 
-By default it restarts only if the system requires that, whereas Ansible's `reboot` always does.
-It never restarts the machine that preflight runs on; in a
-[bundle](../../guides/bundles.md#restarts) it asks the operator to.
-
 ```yaml
 - name: Boot setting
   file: {dest: /etc/panel.conf, content: "rotate=90\n"}
@@ -12,16 +8,24 @@ It never restarts the machine that preflight runs on; in a
   reboot: {condition: always}
 ```
 
+Unlike in Ansible, the default is to restart only if the system requires it. So state the
+`condition` when you use `on_change`, or you get a warning.
+
+The task never restarts the controller. In a [bundle](../../guides/bundles.md#restarts), it asks you
+to restart.
+
 ## On Linux
 
-The task ends when the kernel's boot ID has changed. If the system has no tool that says whether it
-requires a restart, `if_needed` warns and does nothing. If that tool fails, so does the task.
+`if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. If
+nothing on Debian would create that file, it looks for a newer kernel in `/boot`.
+
+If the system has no way to tell, the task warns and does nothing. If the tool that it asks fails,
+so does the task.
 
 ## On Windows
 
-The task ends when the boot time has changed and Windows has reached the logon screen (the registry
-key `Winlogon\AutoLogonChecked` exists). That includes the installation of updates.
-A shutdown or restart that is counting down is cancelled and replaced.
+The task waits until Windows has installed its updates and reached the sign-in screen. A shutdown
+that is already counting down is replaced by this restart.
 """
 
 from __future__ import annotations
@@ -117,11 +121,9 @@ exit 0
 
 class RebootParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     condition: Literal["always", "if_needed"] = "if_needed"
-    """`if_needed` restarts only when the system [requires it](../posix-targets.md). A task with
-    `on_change` gets a warning unless it states its condition."""
+    """When to restart."""
     timeout: RebootTimeout = "5m"
-    """The maximum time for the restart; on Windows the default is `30m`. The task also fails if the
-    target never shuts down."""
+    """How long the target may take to shut down and come back. On Windows, the default is `30m`."""
 
     @property
     def timeout_s(self) -> float:

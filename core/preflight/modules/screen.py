@@ -1,6 +1,4 @@
-"""Fails if the screen is blank or, on request, nearly empty, unlike a picture or standing still.
-
-It changes nothing, and is meant for a playbook's [health checks](../../guides/health.md).
+"""Fails if the screen is blank, or does not show what you expect.
 
 ```yaml
 - name: The exhibit fills the screen
@@ -11,45 +9,48 @@ It changes nothing, and is meant for a playbook's [health checks](../../guides/h
   screen: {motion: true, frames: 5}
 ```
 
+The task changes nothing, and is meant for [health checks](../../guides/health.md).
+
 ## What fails
 
-| with | a frame fails if |
-| --- | --- |
-| no param | it is blank: one colour, whichever that is, except for a thin edge and a pointer |
-| `min_content` | less than this share of it differs from its most common colour |
-| `like` | its resemblance to each of the pictures is below 45% |
+A blank screen always fails. That is a screen of any single colour, apart from a thin edge and a
+pointer.
 
-A browser's crash and error pages are not blank, but have only up to 3% of content. So use
-`min_content: 5%` for a page or film that fills the screen. A logo or a line of text has even less
-content than an error page: use `like` for those. A failure reports the measured value.
+A browser's error page is not blank, but has at most 3% of content. So use `min_content: 5%` for a
+page or film that fills the screen. A logo or a line of text has even less content than an error
+page, so use `like` for those. A failure reports the measured value.
 
-Players go black between clips, so the task fails only if every frame does. It ends with the first
-good frame: a working screen costs one capture, or two with `motion`. All monitors form one frame.
-No picture is stored, except for a thumbnail in the record of a
-[rollout](../../guides/waves.md#in-the-console).
+Players go black between clips, so the task fails only if every frame does. It stops at the first
+good frame, or the second with `motion`.
 
 ## Comparing with a picture
 
 While the screen looks right, run [`preflight screenshot`](../../guides/fleet.md#screenshots). Copy
-its picture from `.preflight/screenshots` to the playbook's folder, since the next capture replaces
-it.
+the picture from `.preflight/screenshots` to the playbook's folder, because the next capture
+replaces it.
 
-`like` compares where the content is and its rough colour, not its text. So it tolerates a pointer,
-a clock and a pressed button, but not another page or a logo that moves. List a picture for each
-page that a visitor may leave open, and for each resolution. A new design needs a new picture.
+`like` compares the position and rough colour of the content, and requires a resemblance of 45%. It
+tolerates a pointer, a clock or a pressed button, but not another page or a moving logo. List a
+picture for each resolution, and for each page that a visitor may leave open. A new design needs a
+new picture.
 
 ## What stays unseen
 
-- A small dialog over the exhibit, and wrong or outdated text.
-- A page that hangs while it looks right. Only `motion` sees that, if the page normally moves.
-- A panel that is switched off or unplugged, since the picture comes from the computer.
-- Without `like`: a desktop with a wallpaper, and an error page with a large picture.
+The task does not notice:
+
+- wrong or outdated text, or a small dialog over the exhibit;
+- a page that hangs but looks right, unless it normally moves and you set `motion`;
+- a panel that is switched off or unplugged, because the picture comes from the computer;
+- a desktop wallpaper, or an error page with a large picture, unless you set `like`.
 
 ## Capturing
 
-The target needs what [screenshots](../../guides/fleet.md#screenshots) need. On Linux, another
-user's session is read through `become`, or else through sudo without a password. If a capture
-fails, so does the task, and the target's health is unknown.
+The target needs the same tools as for [screenshots](../../guides/fleet.md#screenshots). On Linux,
+capturing another account's session needs `become`, or sudo without a password. If a capture fails,
+so does the task, and the target's health is unknown.
+
+All monitors form one frame. No picture is stored, except for a thumbnail in the record of a
+[rollout](../../guides/waves.md#in-the-console).
 """
 
 from __future__ import annotations
@@ -91,18 +92,18 @@ _DEFAULT_DISPLAY = "{{ screenshot_display | default('', true) }}"
 
 class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     min_content: _Percentage | None = None
-    """Also fail if less of the screen than this, such as `5%`, differs from its background."""
+    """The share of the screen that must differ from its most common colour."""
     like: ControllerPath | _Pictures | None = None
-    """Also fail unless the screen [resembles](#comparing-with-a-picture) this PNG file on the
-    controller, or one of a list. It is searched like the `src` of [file](file.md)."""
+    """A PNG file on the controller that the screen must [resemble](#comparing-with-a-picture), or a
+    list of alternatives. It is looked up like the `src` of [file](file.md)."""
     frames: _Frames = 3
-    """The most frames to capture."""
+    """The maximum number of frames to capture."""
     interval: Duration = "2s"
     """The pause between two captures."""
     motion: bool = False
-    """Also fail if all frames are equal. Leave it off for a poster or a page that stands still."""
+    """Fails if all frames are equal. Leave it off for a page that stands still."""
     display: str | None = None
-    """On Linux, the display to capture, such as `:1` or `wayland-0`. The default is the variable
+    """Linux only: the display, such as `:1` or `wayland-0`. The default is the variable
     `screenshot_display`, or else the main display."""
 
 

@@ -5,35 +5,44 @@
   service: {name: player, state: running, startup_type: automatic}
 ```
 
+`restarted` and `reloaded` act on every run, so give such a task an
+[`on_change`](../playbooks.md#run-a-task-only-after-a-change). Both also start a stopped service.
+
 ## On Linux
 
-- A failed unit counts as stopped. An alias stands for its unit.
-- A `static` or `indirect` unit can't be `automatic`; it counts as `manual`.
-- A masked unit starts only if the task has a `startup_type`.
-- A unit whose file is in `/etc/systemd/system` can't be masked: `disabled` is refused before
-  anything is stopped.
-- A started service must still be running one second later. Otherwise the task fails, with the
-  journal in its output.
-- `restarted` runs a `oneshot` unit, waits for its end, and fails if the unit fails. The task also
-  reports a change if systemd skips the unit because of a `Condition…=`; `Assert…=` makes it fail.
-- The task warns if an enabled unit will not start, because its `WantedBy` names no unit, or the
-  `graphical.target` of a machine that boots to the console.
+A service that the task starts must still be running one second later. Otherwise the task fails and
+shows the journal. A failed unit counts as stopped.
+
+`disabled` masks the unit, so that nothing can start it. To start a masked unit again, give the task
+a `startup_type`. A unit whose file is in `/etc/systemd/system` cannot be masked, so the task fails
+before it stops anything.
+
+- A `static` or `indirect` unit counts as `manual`, and cannot be `automatic`.
+- `restarted` runs a `oneshot` unit to its end, and fails if the unit does. If a `Condition…=` skips
+  the unit, the task still reports a change. A false `Assert…=` fails it.
+- The task warns if an enabled unit will not start at boot. That happens if `WantedBy` names a
+  missing unit, or `graphical.target` on a machine that boots to the console.
+- With `user`, the task still needs root. The account must be signed in or
+  [lingering](../modules.md#tasks-without-a-module). Its systemd gets five minutes to start.
 
 ## Edited units
 
-If the files of a running unit have changed, or those of the service that it starts, systemd is
-reloaded and the task reports a change. So follow each edit with a `service` task.
+Follow each edit of a unit file with a `service` task. It reloads systemd and reports a change if
+the files of a running unit, or of the service that it starts, have changed.
 
 - A service keeps its old process until it is `restarted`.
 - A timer uses its new schedule and command. Moving it to an hour that has passed today does not
-  start its job. Do not run `systemctl daemon-reload` yourself before this task: that does start it.
-- A socket is restarted, together with its service if that runs. A socket that is not listening is
-  restarted even without an edit.
+  start its job, unless you run `systemctl daemon-reload` yourself first.
+- A socket is restarted, along with its running service. One that is not listening is restarted even
+  without an edit.
 
 ## On Windows
 
-`name` is the service name or the display name, and `disabled` is the startup type Disabled. `user`
-and `reloaded` are refused.
+`disabled` means the startup type Disabled, and `reloaded` is refused. `name` may also be the
+display name.
+
+With `execute`, a missing service is created, by default as `automatic`. A running service uses a
+new command only after it is `restarted`.
 """
 
 from __future__ import annotations
@@ -230,30 +239,24 @@ _STARTUP_STATES = {
 
 class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: ServiceName
-    """The unit or service. `.service` may be left out."""
+    """The unit, an alias of it, or the service. `.service` may be left out."""
     state: Literal["running", "restarted", "reloaded", "stopped", "disabled"] | None = None
-    """`disabled` means stopped and masked. `restarted` and `reloaded` start a stopped unit and act
-    on every run, so give the task an
-    [`on_change`](../playbooks.md#run-a-task-only-after-a-change)."""
+    """The state now. `disabled` stops the service and prevents it from starting."""
     startup_type: Literal["automatic", "manual", "disabled"] | None = None
-    """`automatic` means enabled, `manual` not enabled, and `disabled` masked, so that nothing can
-    start it."""
+    """`automatic` starts it at boot, `manual` only on request, and `disabled` never."""
     user: AccountName | None = None
-    """Manages a unit of this account's own systemd (`systemctl --user`). The task still needs root,
-    and the account must be logged in or [lingering](../modules.md#tasks-without-a-module). The task
-    waits up to five minutes for a systemd that is starting."""
+    """Linux only: the account whose own unit this is, as with `systemctl --user`."""
     ensure: Literal["present", "absent"] = "present"
     """Windows only: `absent` stops and removes the service."""
     execute: str = ""
-    """Windows only: the program, which must be written as a service. A missing service is created,
-    by default as `automatic`. A running one uses a new command once it is `restarted`."""
+    """Windows only: the program, which must be written as a service."""
     arguments: str | None = None
     """Windows only: the arguments of `execute`."""
     display_name: str = ""
     """Windows only: the name in the list of services."""
     run_as: str = ""
-    """Windows only: `SYSTEM` (the default for a new service), `LOCAL SERVICE` or `NETWORK
-    SERVICE`."""
+    """Windows only: `SYSTEM`, `LOCAL SERVICE` or `NETWORK SERVICE`. A new service gets `SYSTEM` by
+    default."""
 
     def __post_init__(self) -> None:
         if self.arguments is not None and not self.execute:

@@ -1,8 +1,5 @@
 """Runs a script or a program.
 
-It runs on every apply, unless `creates` or `unless` shows that it is not needed. An exit code other
-than 0 fails the task. Its standard input is empty.
-
 ```yaml
 - name: List the films
   shell: {script: "ls /srv/films | sort > /srv/playlist"}
@@ -13,14 +10,17 @@ than 0 fails the task. Its standard input is empty.
     creates: /root/.ssh/id_rsa
 ```
 
+The command runs on every apply, unless `creates` or `unless` shows that it is not needed. Any exit
+code other than 0 fails the task. The command's standard input is empty.
+
 ## Scripts
 
 A `script` runs in `sh -e`, so it stops at the first command that fails. Write `command || true`
 where a failure is fine, or start with `set +e`. A pipeline fails only if its last command does. For
-`pipefail` and other features of Bash, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
+Bash features such as `pipefail`, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
 
-A template puts its value into the script as code. To keep it text, add the `quote` filter, without
-quotes around the template, or pass it in `env`:
+A template puts its value into the script as code. To keep it as text, pass it in `env`, or add the
+`quote` filter and no quotes of your own:
 
 ```yaml
 - shell: {script: "hostname | mail -s {{ target.name | quote }} root"}
@@ -31,28 +31,34 @@ quotes around the template, or pass it in `env`:
 
 ## After a failure
 
-After a failed attempt, `retries`, `retry` and the next `apply` ignore `creates` and run the command
-again until it succeeds, because the file may be incomplete. The same holds after a cancel, and
-after preflight itself was killed, so guard a command that restarts the machine with `unless`
-instead. A command that never started, because its program or `working_dir` is missing, is no such
-attempt. `apply` knows this from the [state](../runs.md#state), by the task's key. In a loop, it
-repeats the items that needed to run and did not succeed, even if they had not started. It
-trusts the file if the task was renamed (or moved, if it has no name), the failure was ignored, or
-another run is still writing it. It is safest to write to a temporary name and rename on success.
+A command that fails, is cancelled or is killed with preflight may leave an incomplete file. So
+later attempts ignore `creates` until the command has succeeded. In a loop, this holds for every
+item that needed to run and did not succeed.
+
+A command that restarts the machine looks like such a failure, so guard it with `unless` instead.
+
+preflight remembers the failure in the [state](../runs.md#state). It still trusts `creates` if:
+
+- the command never started, because its program or `working_dir` was missing;
+- the failure was ignored;
+- you renamed the task, or moved a task that has no name;
+- another run is still writing the file.
+
+It is safest to write to a temporary name, and rename the file on success.
 
 ## Background processes
 
-Background children (`nohup … &`) are killed when the command exits, with a warning. Only daemons
-and programs started with `setsid` survive; prefer a unit and the [service](service.md) module.
+Background processes, even with `nohup`, are killed with a warning when the command exits. Only
+daemons and programs started with `setsid` survive. To keep a program running, make it a
+[service](service.md).
 
 ## On Windows
 
-A `script` is PowerShell, and runs as with [powershell](powershell.md) and `stop_on_error`: it stops
-at the first cmdlet that fails, but of its programs only the last one's exit code counts. Quote
-templates with `quote('powershell')`.
+A `script` runs like a [powershell](powershell.md) task with `stop_on_error`. It stops at the first
+cmdlet that fails, but only the last program's exit code counts. Quote templates with
+`quote('powershell')`.
 
-`cmd` finds a program by its name as PowerShell does. The arguments of a batch file cannot contain
-`%` or `"`.
+`cmd` finds a program as PowerShell does. The arguments of a batch file cannot contain `%` or `"`.
 """
 
 from __future__ import annotations
@@ -145,14 +151,14 @@ class ShellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     cmd: _Executable | None = None
     """One program, which runs without a shell."""
     args: list[Scalar] = []
-    """Arguments, passed verbatim. A script has them as `$1`, `$2`, …, or as `$args` on Windows."""
+    """Arguments, which are passed unchanged. A script sees them as `$1`, `$2` and so on, or as
+    `$args` on Windows."""
     creates: Path_ | None = None
-    """A path whose existence means that there is nothing to do, relative to `working_dir`.
-    On POSIX, a link counts even if its destination is missing. The task fails if the account
-    cannot tell, as in a folder that it cannot enter."""
+    """If this path exists, the command is skipped. A relative path starts in `working_dir`. On
+    POSIX, even a broken link counts."""
     unless: Annotated[list[Scalar], Meta(min_length=1)] | None = None
-    """A read-only program and its arguments, such as `[test, -s, /etc/machine-id]`. Exit code 0
-    skips the command, 1 runs it, and any other fails the task. Overrides `creates`."""
+    """A program and its arguments, which must change nothing. Exit code 0 skips the command, 1 runs
+    it, and any other fails the task. It overrides `creates`."""
     working_dir: Path_ | None = None
     """The working directory."""
     env: dict[str, Scalar] = {}

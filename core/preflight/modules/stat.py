@@ -1,7 +1,4 @@
-"""Reads the state of a path, for later tasks.
-
-It changes nothing, so it also runs in a dry run and needs no approval in a review. A dry run sees
-the path without the changes that earlier tasks would make.
+"""Reads the state of a path, for use in later tasks.
 
 ```yaml
 - name: Look for the licence
@@ -12,20 +9,24 @@ the path without the changes that earlier tasks would make.
   file_line: {path: /etc/player.conf, line: trial=yes}
 ```
 
+The task changes nothing, so it also runs in a dry run and needs no approval in a review. A dry run
+sees the path without the changes that earlier tasks would make.
+
 ## The result
 
-Links are followed. The task fails if it cannot tell whether the path exists, as in a folder that
-the account cannot enter. Each field is also available below `stat`, as in `licence.stat.exists`.
+The fields describe what a link points to, except for `islnk`. As in Ansible, you can also write
+`licence.stat.exists`. If the task [cannot tell](../limits.md#when-a-check-cannot-tell) whether the
+path exists, it fails.
 
 | field | contents |
 | --- | --- |
-| `exists` | false for a missing path, and for a link that leads nowhere |
+| `exists` | false for a missing path or a broken link |
 | `isreg`, `isdir` | whether it is a regular file, or a directory |
 | `islnk` | whether the path itself is a symbolic link or a junction |
-| `size` | the number of bytes; only for a regular file |
-| `checksum` | its SHA-256; only for a regular file, and with `checksum: true` |
-| `mtime` | the last change, in seconds since 1970. On Windows, a link has its own time |
-| `mode`, `owner`, `group` | POSIX only: the mode as text such as `0644`, and the names |
+| `size` | the number of bytes in a regular file |
+| `checksum` | the SHA-256 of a regular file, if you asked for it |
+| `mtime` | the last change, in seconds since 1970; on Windows, that of the link itself |
+| `mode`, `owner`, `group` | POSIX only: the mode as text, such as `0644`, and the two names |
 """
 
 from __future__ import annotations

@@ -1,17 +1,17 @@
 """Creates, redirects or removes a symbolic link.
 
-On POSIX the link is switched atomically. Its destination may be missing, which gives a warning
-unless `force` is set.
-
 ```yaml
 - name: Activate the release
   symlink: {path: /opt/player/current, to: releases/2.4}
 ```
 
+On POSIX, the link is switched atomically. If its destination is missing, you get a warning, unless
+you set `force`.
+
 ## On Windows
 
-The link is absent for a moment, the destination must exist, and the account must be an
-administrator. An existing junction counts as a link. `owner` and `group` are refused.
+The destination must exist, and the link is absent for a moment while it is switched. An existing
+junction counts as a link.
 """
 
 from __future__ import annotations
@@ -87,7 +87,7 @@ printf '\000'
 
 class SymlinkParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: Path_
-    """The link. Missing parents are created as for [directory](directory.md)."""
+    """The link. Missing [parents](directory.md#parents) are created."""
     to: Path_ | None = None
     """Its destination. A relative one starts in the link's folder."""
     ensure: Literal["present", "absent"] = "present"
@@ -95,9 +95,9 @@ class SymlinkParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     force: bool = False
     """Replaces a regular file at `path`. A directory is never replaced."""
     owner: Account | None = None
-    """The user of the link itself."""
+    """POSIX only: the owner of the link itself."""
     group: Account | None = None
-    """The group of the link itself."""
+    """POSIX only: the group of the link itself."""
 
     def __post_init__(self) -> None:
         if re.split(r"[\\/]", self.path)[-1] in ("", ".", ".."):

@@ -1,6 +1,4 @@
-r"""Makes a folder match a source folder, comparing by content.
-
-[Folders and large files](../transfers.md) describes deletion, excludes, resuming and the limits.
+"""Makes a folder match a source folder, and sends only the files that differ.
 
 ```yaml
 - name: Films
@@ -11,14 +9,18 @@ r"""Makes a folder match a source folder, comparing by content.
     delete: true
 ```
 
+`dest` receives the contents of the source, not the folder itself.
+[Folders and large files](../transfers.md) explains deletion, excludes and resuming.
+
 ## Permissions
 
-Each file gets the permissions that [file](file.md) would give it. A new one inherits the default
-ACL of its folder, and the group of a setgid folder. One that replaces another keeps its owner and
-group if this account may, and without `mode` also its mode and ACL.
-See [writing files](../posix-targets.md#writing-files) for what an ACL needs.
+Each file gets the [permissions](file.md#permissions) that `file` would give it. A new one also
+inherits its folder's default ACL, and the group of a setgid folder.
 
-The diff shows no digest of a file that other users cannot read.
+A replaced file keeps its owner and group, if the account may set them. Without `mode`, it also
+keeps its mode and [ACL](../posix-targets.md#writing-files).
+
+The diff hides the digest of a file that other accounts cannot read.
 """
 
 from __future__ import annotations
@@ -74,18 +76,17 @@ from preflight.system.cancellation import unwrap_exception_group
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
-    """The folder on the target that receives the contents of the source. Created if missing."""
+    """The folder on the target. It is created if it is missing."""
     src: ControllerPath | None = None
-    """A folder on the controller, searched like the `src` of [file](file.md)."""
+    """A folder on the controller. It is looked up like the `src` of [file](file.md)."""
     remote_src: Path_ | None = None
-    r"""Instead of `src`: a folder on the target, or a share such as `\\nas\films`."""
+    r"""A folder on the target, or a share such as `\\nas\films`, instead of `src`."""
     exclude: list[str] = []
     """[Patterns](../transfers.md#excludes) for what is neither copied nor deleted."""
     delete: bool = False
-    """Remove whatever the source does not have."""
+    """Removes whatever the source does not have."""
     mode: Mode | int | None = None
-    """POSIX only: the mode of all files. Without it, a new file gets 0644, or 0755 if its source
-    is executable."""
+    """POSIX only: the mode of all files."""
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None

@@ -1,8 +1,5 @@
 """Installs, upgrades and removes packages with apt or dnf.
 
-Set one of `packages`, `src`, `remote_src` and `upgrade`, or only `autoremove`. Recommended
-packages are not installed, so list those that you need.
-
 ```yaml
 - name: Player and tools
   system_package: {packages: [mpv, git]}
@@ -13,30 +10,41 @@ packages are not installed, so list those that you need.
     autoremove: true
 ```
 
+A task takes one of `packages`, `src`, `remote_src` and `upgrade`, or just `autoremove`. Recommended
+packages are not installed, so list those that you need.
+
 ## The diff
 
-The diff lists all that the package manager would do: dependencies that it installs or upgrades, and
-dependent, conflicting or unused packages that it removes. The task never removes a package that
-its diff did not list, and it warns if one that it does not name has to go.
+The diff lists everything that the package manager would install, upgrade or remove, including
+dependencies. The task never removes a package that its diff did not list. It warns if it must
+remove one that you did not name.
 
-A review approves the named packages and every removal. It does not bind the dependencies that are
-installed or upgraded, because an earlier task or a newer index can change those.
+A review approves the packages that you named, and every removal. The dependencies to install or
+upgrade may still change, for example with a newer index.
 
-If the package manager cannot plan yet, for example because an earlier task adds the source, a dry
-run lists only the named packages and warns.
+Sometimes the package manager cannot plan yet, as when an earlier task adds the source. A dry run
+then lists only the named packages, and warns.
 
 ## The package index
 
-apt's index is updated before an installation if a source is new or edited, or if a package cannot
-be found. A source that apt cannot read causes a warning. `latest` and `upgrade` always update the
-index, and fail if a source cannot be read.
+Before it installs, the task updates apt's index if a source has changed or a package cannot be
+found. An unreadable source gives a warning. `latest` and `upgrade` always update the index, and
+fail on an unreadable source.
 
 A check downloads apt's index into a temporary folder, and dnf's into its cache.
 
+## Cleaning up
+
+`autoremove` spares only the packages of its own task, not those that another task lists. With dnf,
+what an upgrade leaves unused is removed in the next run.
+
+With apt, `purge` also cleans up after `absent` packages that were removed earlier. dnf ignores it:
+it always deletes unmodified configuration, and keeps the rest.
+
 ## After an interruption
 
-If a cancel or a power cut has interrupted dpkg, the next `system_package` task first completes that
-operation, even a removal, and prints a warning. An interrupted dnf transaction is not repaired.
+If a cancel or a power cut has interrupted dpkg, the next `system_package` task warns and completes
+that operation first, even a removal. An interrupted dnf transaction is not repaired.
 """
 
 from __future__ import annotations
@@ -105,30 +113,27 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     version: Scalar | None = None
     """The exact version, which may be a downgrade."""
     ensure: Literal["present", "latest", "absent"] = "present"
-    """`latest` also upgrades it. A package that has left only its configuration is `absent`."""
+    """`latest` also upgrades the package. One that has left only its configuration counts as
+    `absent`."""
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     packages: Annotated[
         list[_Name | Package], Meta(min_length=1, description="a non-empty list")
     ] = []
-    """The packages. A name alone means `ensure: present`."""
+    """The packages. Each is a name, or a map of the fields below."""
     src: ControllerPath | None = None
-    """A .deb or .rpm file on the controller. It is installed with its dependencies unless exactly
-    its version is installed. A check sends only its header."""
+    """A .deb or .rpm file on the controller. It is installed with its dependencies, unless that
+    exact version is there. A check sends only its header."""
     remote_src: Path_ | None = None
-    """The same for a file on the target."""
+    """Like `src`, but for a file on the target."""
     upgrade: bool = False
     """Upgrades all packages. apt adds new dependencies, but removes nothing and skips held
     packages."""
     purge: bool = False
-    """With apt, also deletes the configuration of every package that the task removes, and of
-    `absent` ones that were removed earlier. dnf always deletes unmodified configuration, and keeps
-    the rest."""
+    """Also deletes the configuration of every package that is removed."""
     autoremove: bool = False
-    """Also removes the dependencies that nothing needs any more, except those in this task's
-    `packages`: that another task lists one does not protect it.
-    With dnf, the next run removes what an upgrade has left unused."""
+    """Also removes dependencies that nothing needs any more."""
     lock_timeout: Duration = "5m"
     """How long to wait for another package manager's lock."""
 

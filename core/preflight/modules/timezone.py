@@ -1,11 +1,11 @@
 """Sets the system's time zone.
 
-Running programs may keep the old one until they restart.
-
 ```yaml
 - name: Local time
   timezone: {name: Europe/Berlin}
 ```
+
+Running programs may keep the old time zone until they restart.
 """
 
 from __future__ import annotations
@@ -51,8 +51,8 @@ fi
 
 class TimezoneParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: Annotated[str, Meta(min_length=1, description="the name of a time zone")]
-    """A zone in `/usr/share/zoneinfo`, such as `Europe/Berlin`. On Windows, an ID from `tzutil /l`,
-    such as `W. Europe Standard Time`."""
+    """A zone in `/usr/share/zoneinfo`. On Windows, use an ID from `tzutil /l`, such as
+    `W. Europe Standard Time`."""
 
 
 class Zone(msgspec.Struct, frozen=True, kw_only=True):

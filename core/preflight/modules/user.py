@@ -1,4 +1,4 @@
-"""Creates, changes and removes an account.
+r"""Creates, changes or removes an account.
 
 ```yaml
 - name: An account for the guides
@@ -9,24 +9,27 @@
 
 ## Passwords
 
-`password` is plain text, unlike Ansible's. A hash or a lock marker such as `!` or `*` is refused
-there, because it would become a working password: put it in `password_hash`. An empty password is
-refused too. Neither param ever appears in a script or on a command line of the target.
+Unlike in Ansible, `password` is plain text. Put a hash, or a lock marker such as `!` or `*`, in
+`password_hash`. `password` refuses those, because they would become a working password. It also
+refuses an empty one.
+
+Neither param ever appears in a script or on a command line of the target.
 
 ## On Linux
 
-A missing home under `/home` is created again, except for system accounts. A `shell` that is not
-installed and a `password_hash` that is not a hash cause a warning. Comparing a `password` may need
-perl on the target; if it cannot be compared, every apply sets it, with a warning.
+A missing home under `/home` is created again, except for a system account. The task warns if
+`shell` is not installed, or if `password_hash` is not a hash.
+
+The target may need `perl` to compare a `password`. If it cannot compare, every apply sets the
+password, with a warning.
 
 ## On Windows
 
-The account is local, and by default its password never expires. Groups have their English names in
-every language (`Administrators`). `home`, `shell`, `uid`, `system` and `password_hash` are refused.
+The account is local. Write built-in groups in English, such as `Administrators`, whatever the
+system language. Checking a `password` that differs counts as a failed sign-in.
 
-An enabled account gets its profile at once, as a copy of the default one, so later tasks can write
-to `C:\\Users\\NAME`. Put this task before them: if that folder exists first, Windows gives the
-profile another name. `remove_home` removes the profile.
+An enabled account gets its profile at once, so later tasks can write to `C:\Users\NAME`. Put this
+task before them. If that folder exists first, Windows gives the profile another name.
 """
 
 from __future__ import annotations
@@ -140,28 +143,27 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     ensure: Literal["present", "absent"] = "present"
     """Whether it should exist."""
     password: Scalar | None = None
-    """The password in plain text. It is reset if it differs."""
+    """The password, which is reset if it differs."""
     password_hash: str | None = None
-    """Instead of `password`: the output of `openssl passwd -6`, or `!` to lock the password."""
+    """POSIX only: the output of `openssl passwd -6`, or `!` to lock the password."""
     groups: list[GroupName] = []
     """Adds the account to these groups, which must exist."""
     only_groups: bool = False
-    """Removes it from all other groups, except its primary one (on Windows, `Users`)."""
+    """Removes it from all other groups, except its primary group, or `Users` on Windows."""
     home: Path_ | None = None
-    """Its home folder. The contents move to the new folder, unless that already exists."""
+    """POSIX only: the home folder. The old contents move there, unless it already exists."""
     shell: Path_ | None = None
-    """The login shell."""
+    """POSIX only: the login shell."""
     uid: AccountId | None = None
-    """The user ID."""
+    """POSIX only: the user ID."""
     system: bool = False
-    """Creates a system account, without a home unless `home` is set."""
+    """POSIX only: creates a system account, which has no home unless you set `home`."""
     remove_home: bool = False
-    """With `ensure: absent`, removes the home folder too."""
+    """With `ensure: absent`, also removes the home folder or Windows profile."""
     enabled: bool | None = None
-    """Windows only: enables or disables the account. By default it stays as it is."""
+    """Windows only: enables or disables the account. By default, it stays as it is."""
     unlock: bool = False
-    """Windows only: lifts a lockout. Checking a `password` that differs counts as a failed
-    sign-in."""
+    """Windows only: lifts a lockout."""
     password_expires: bool = False
     """Windows only: lets the password expire. The default applies to existing accounts too."""
 

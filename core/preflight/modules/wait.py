@@ -4,11 +4,6 @@
 - name: Wait for the web server
   wait: {condition: port_open, target: "8080", timeout: 30s}
 ```
-
-## On Windows
-
-Each attempt is one round trip, so other tasks can run between attempts. The last attempt starts at
-`timeout` and may take 3 s.
 """
 
 from __future__ import annotations
@@ -100,10 +95,10 @@ class WaitParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     condition: Literal["port_open", "file_exists", "service_running"]
     """What to wait for."""
     target: Scalar
-    """The port (`host:port`, `[address]:port`, or only the number for the target itself), the path
-    or the service."""
+    """The path, the service or the port. Write a port on another machine as `host:port` or
+    `[address]:port`."""
     timeout: Duration = "5m"
-    """The maximum time to wait."""
+    """How long to wait before the task fails."""
     interval: Duration = "1s"
     """The time between attempts."""
 

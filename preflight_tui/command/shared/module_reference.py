@@ -121,12 +121,13 @@ def _format_default(value: object) -> str:
 
 
 def page(module: str) -> str:
-    """Return a module's page: its text up to the first heading, its params, then the rest."""
+    """Return a module's page: its purpose, its text up to the first heading, params, the rest."""
     builtin = BUILTINS[module]
-    introduction, *sections = re.split(r"\n+(?=## )", reference_text(module).strip(), maxsplit=1)
+    purpose, _, text = reference_text(module).strip().partition("\n\n")
+    introduction, *sections = re.split(r"\n+(?=## )", text, maxsplit=1)
+    opening = f"{purpose} {_requirements(builtin)}"
     tables = _param_tables("param", params_of(builtin.params))
-    parts = [_NOTICE, f"# {module}", introduction, *tables, _requirements(builtin), *sections]
-    return "\n\n".join(parts) + "\n"
+    return "\n\n".join([_NOTICE, f"# {module}", opening, introduction, *tables, *sections]) + "\n"
 
 
 def _param_tables(heading: str, params: list[Param]) -> Iterator[str]:
@@ -137,22 +138,22 @@ def _param_tables(heading: str, params: list[Param]) -> Iterator[str]:
             yield from _param_tables(f"field of `{param.name}`", param.fields)
 
 
-def _platforms(builtin: Builtin) -> str:
+def _platforms(builtin: Builtin) -> list[str]:
     runtimes = builtin.requires.runtimes
     if runtimes > EVERYWHERE:
-        return "POSIX, Windows and devices"
+        return ["POSIX", "Windows", "devices"]
     if runtimes == EVERYWHERE:
-        return "POSIX and Windows"
-    return "Windows" if WINDOWS in runtimes else "POSIX"
+        return ["POSIX", "Windows"]
+    return ["Windows"] if WINDOWS in runtimes else ["POSIX"]
 
 
 def _requirements(builtin: Builtin) -> str:
-    lines = [f"Targets: {_platforms(builtin)}."]
+    """Return a sentence that says where a module works."""
+    names = _platforms(builtin)
     if builtin.requires.root:
-        lines.append("Needs [root](../playbooks.md#root-rights-with-sudo-become) on POSIX.")
-    if builtin.elevation is not None:
-        lines.append(f"Needs administrator rights on Windows: {builtin.elevation.when}.")
-    return "\n".join(f"- {line}" for line in lines)
+        names[names.index("POSIX")] += " (as [root](../playbooks.md#root-rights-with-sudo-become))"
+    *others, last = names
+    return f"Works on {', '.join(others)} and {last}." if others else f"Works on {last}."
 
 
 def _table(headings: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:
@@ -167,13 +168,16 @@ def _link(module: str) -> str:
 
 
 def _index() -> str:
-    categories = get_args(Category)
-    names = sorted(BUILTINS, key=lambda name: (categories.index(BUILTINS[name].category), name))
+    return "\n\n".join(map(_category_table, get_args(Category)))
+
+
+def _category_table(category: str) -> str:
     rows = (
-        (BUILTINS[name].category, _link(name), _platforms(BUILTINS[name]), summary(name))
-        for name in names
+        (_link(name), ", ".join(_platforms(BUILTINS[name])), summary(name))
+        for name in sorted(BUILTINS)
+        if BUILTINS[name].category == category
     )
-    return _table(("for", "module", "targets", "what it does"), rows)
+    return _table((category, "targets", "purpose"), rows)
 
 
 def _links(include: Callable[[Builtin], bool]) -> str:
@@ -201,7 +205,6 @@ def _ansible_modules() -> str:
 
 _BLOCKS: dict[str, Callable[[], str]] = {
     "modules": _index,
-    "root": lambda: _links(lambda builtin: builtin.requires.root),
     "batched": lambda: _links(lambda builtin: bool(builtin.requires.batchable)),
     "elevation": lambda: _grouped("needs elevation", lambda it: it.elevation and it.elevation.when),
     "trials": lambda: _grouped("resource", lambda it: it.trial and it.trial.__doc__),

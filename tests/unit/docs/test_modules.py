@@ -63,6 +63,11 @@ def test_module_and_params_are_described(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", BUILTINS)
+def test_example_follows_the_purpose(name: str) -> None:
+    assert reference_text(name).startswith(f"{summary(name)}\n\n```yaml\n")
+
+
+@pytest.mark.parametrize("name", BUILTINS)
 def test_examples_are_valid(tmp_path: Path, name: str) -> None:
     examples = re.findall(r"^```yaml\n(.*?)^```", reference_text(name), re.MULTILINE | re.DOTALL)
     assert any(f" {name}:" in example for example in examples), "the docstring needs an example"

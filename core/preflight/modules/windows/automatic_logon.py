@@ -1,12 +1,13 @@
 """Signs an account in when Windows starts.
 
-The password is stored as an LSA secret, which only administrators can read. A clear-text
-`DefaultPassword` and an `AutoLogonCount`, which would end the automatic logon later, are removed.
-
 ```yaml
 - name: Sign the kiosk in
   automatic_logon: {username: kiosk, password: "{{ vars.kiosk_password }}"}
 ```
+
+The password is stored as an LSA secret, which only administrators can read. The task removes any
+clear-text `DefaultPassword` from the registry. It also removes `AutoLogonCount`, which would limit
+the number of sign-ins.
 """
 
 from __future__ import annotations
@@ -30,13 +31,13 @@ _WINLOGON = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Winlogon"
 
 class AutomaticLogonParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     username: str = ""
-    """The account; required unless `enabled` is `false`."""
+    """The account. It is required unless `enabled` is `false`."""
     password: Scalar = ""
-    """Its password, which this module neither sets nor tests."""
+    """The account's current password. The task does not test it."""
     domain: str = "."
-    """Its domain, or `.` for a local account."""
+    """The account's domain, or `.` for a local account."""
     enabled: bool = True
-    """`false` turns the automatic logon off and removes the stored password."""
+    """`false` turns the automatic sign-in off and removes the stored password."""
 
 
 class DesiredLogon(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,12 +1,12 @@
 """Installs and removes programs with Chocolatey.
 
-Chocolatey must be installed, for example from its MSI with [package](package.md).
-
 ```yaml
 - name: Player
   chocolatey_package:
     packages: [git, {id: vlc, version: "3.0.21"}]
 ```
+
+Install Chocolatey itself first, for example from its MSI with [package](package.md).
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class ChocolateyPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     id: _Id
     """The package, such as `vlc`."""
     version: Scalar | None = None
-    """The exact version, in quotes, to upgrade or downgrade to. By default any installed version is
+    """The exact version to upgrade or downgrade to, in quotes. By default, any installed version is
     accepted."""
     source: str | None = None
     """The name or URL of a feed, or a folder on the target."""
@@ -60,7 +60,7 @@ class ChocolateyPackageParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
     packages: list[_Id | ChocolateyPackage]
-    """The packages, which are processed in order. An ID alone means `ensure: present`."""
+    """The packages, in order. Each is an ID, or a map of the fields below."""
 
 
 class _ChocolateyState(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,16 +1,20 @@
 r"""Sets an environment variable.
 
-Later tasks see it. A desktop that is already signed in sees it only after a new sign-in, and a
-service after a reboot.
-
-A reference to the variable itself is never stored, because Windows would lose the old value.
-`%Path%;C:\Exhibit` adds that entry to `Path`. Other self-references are refused, as is any in a
-user's variable other than `Path`.
-
 ```yaml
 - name: Find the player
   environment: {name: Path, add: 'C:\Exhibit\bin'}
 ```
+
+Later tasks see the new value at once. A desktop sees it after the next sign-in, and a service after
+a reboot.
+
+## Extending a list
+
+`add` and `remove` change single entries and keep the rest. When they compare entries, they ignore
+case, quotes and a final backslash, and do not expand variables.
+
+The value `%Path%;C:\Exhibit` is treated like `add`, because storing it would lose the old `Path`.
+Any other kind of self-reference is refused. With `scope: user`, only `Path` may refer to itself.
 """
 
 from __future__ import annotations
@@ -58,10 +62,9 @@ class EnvironmentParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     name: Annotated[str, Meta(pattern=r"^[^=\x00]+$", description="the name of a variable")]
     """The variable."""
     value: Scalar | None = None
-    """Its value; `%NAME%` in it is expanded by Windows."""
+    """Its value. Windows expands `%NAME%` in it."""
     add: str | list[str] = []
-    """Instead of `value`: entries to add to a list such as `Path`. Case, quotes and a final
-    backslash are ignored when comparing; variables are not expanded."""
+    """Entries to add to a list such as `Path`, instead of a `value`."""
     remove: str | list[str] = []
     """Entries to remove from such a list."""
     position: Literal["first", "last"] = "last"

@@ -44,25 +44,24 @@ _PORTS = re.compile(r"[0-9]{1,5}(-[0-9]{1,5})?")
 
 class FirewallRuleParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
-    """The rule's name. It selects no ports, even if it is that of a service."""
+    """The rule's name. It is only a label, so `SSH` does not select port 22."""
     direction: Literal["inbound", "outbound"] = "inbound"
     """The direction of the first packet."""
     action: Literal["allow", "block"] = "allow"
     """What happens to the traffic."""
     protocol: Literal["tcp", "udp", "any"] | None = None
-    """By default `tcp`, and `any` without ports."""
+    """The default is `tcp` for a rule with ports, and otherwise `any`."""
     ports: _Port | str | list[_Port | str] = ""
     """The local ports: a number, `80,5000-5010`, a list, or `any`."""
     program: _Program | None = None
-    """Windows only: the full path of the program that the rule applies to. To lift this limit,
-    remove the rule first."""
+    """Windows only: the full path of the program that the rule applies to."""
     profiles: list[Literal["domain", "private", "public"]] | None = None
-    """Windows only: the kinds of network. By default all."""
+    """Windows only: the kinds of network. The default is all of them."""
     remote_addresses: str | list[str] | None = None
-    """One or more of `192.0.2.7`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` and `any`. On Windows also
-    `LocalSubnet`, `DefaultGateway`, `DHCP`, `DNS` and `WINS`."""
+    """Addresses such as `192.0.2.7`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` or `any`. Windows also
+    takes `LocalSubnet`, `DefaultGateway`, `DHCP`, `DNS` and `WINS`."""
     remote_ports: _Port | str | list[_Port | str] | None = None
-    """The other side's ports, in the format of `ports`. An outbound rule with only `ports` gets a
+    """The other side's ports, written like `ports`. An outbound rule with only `ports` gets a
     warning."""
     ensure: Literal["present", "absent"] = "present"
     """Whether the rule should exist."""

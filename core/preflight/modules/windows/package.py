@@ -1,11 +1,5 @@
 """Installs and removes programs with their own installers.
 
-An installer runs only when its product is missing. An MSI installs silently; for an EXE, pass the
-`args` that make it silent. On Linux, use [system_package](system_package.md).
-
-An MSI product is removed with `msiexec`, and any other with its `QuietUninstallString`. If it has
-none, its `UninstallString` runs, but only with `args`, which must make it silent.
-
 ```yaml
 - name: Player
   package:
@@ -13,6 +7,14 @@ none, its `UninstallString` runs, but only with `args`, which must make it silen
       - product_id: "{23170F69-40C1-2702-2408-000001000000}"
         source: installers/player.msi
 ```
+
+The installer runs only if its product is missing. An MSI installs silently. For an EXE, pass the
+`args` that make it silent. On Linux, use [system_package](system_package.md).
+
+## Removing a program
+
+An MSI product is removed with `msiexec`, and any other with its `QuietUninstallString`. If it has
+only an `UninstallString`, you must pass the `args` that make that silent.
 """
 
 from __future__ import annotations
@@ -59,19 +61,20 @@ _ProductId = Annotated[str, Meta(min_length=1, description="a product ID")]
 
 class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     product_id: _ProductId
-    r"""As Windows lists it under `…\CurrentVersion\Uninstall`: the product code of an MSI."""
+    r"""The product's key under `…\CurrentVersion\Uninstall` in the registry. For an MSI, this is
+    its product code."""
     source: str = ""
-    """The installer: a path on the target, which may contain `%VARIABLES%`, or a file beside the
-    playbook, which is uploaded and deleted afterwards."""
+    """The installer. A file beside the playbook is uploaded, and deleted afterwards. A path on the
+    target may contain `%VARIABLES%`."""
     args: list[Scalar] = []
-    """Further arguments, appended to the command line without quoting."""
+    """Further arguments. They are added to the command line without quoting."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the product."""
 
 
 class PackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     packages: list[Package]
-    """The packages, which are processed in order."""
+    """The packages, in order."""
 
 
 class Product(msgspec.Struct, frozen=True, kw_only=True):

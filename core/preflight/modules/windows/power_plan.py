@@ -40,9 +40,9 @@ _Name = Annotated[str, Meta(pattern=r"^[A-Za-z0-9_-]+$", description="a powercfg
 
 class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     subgroup: _Name
-    """A GUID, or a name as `powercfg /aliases` lists it."""
+    """A GUID, or a name from `powercfg /aliases`."""
     setting: _Name
-    """A GUID or such a name; `powercfg /aliasesh` lists hidden settings."""
+    """A GUID or such a name. `powercfg /aliasesh` lists the hidden settings."""
     ac_value: _Index | None = None
     """The value on mains power. Times are in seconds, with 0 for never."""
     dc_value: _Index | None = None
@@ -51,12 +51,12 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
 class PowerPlanParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
-    """The plan's name. Built-in plans are found in English and in the system language."""
+    """The plan's name. For a built-in plan, use English or the system language."""
     base: Annotated[str, Meta(min_length=1)] = "balanced"
     """The plan to copy if this one is missing: `balanced`, `high_performance`, `power_saver`, or a
     GUID."""
     activate: bool = True
-    """Whether to use this plan."""
+    """Whether to make this the active plan."""
     settings: list[Setting] = []
     """The settings to change."""
     ensure: Literal["present", "absent"] = "present"

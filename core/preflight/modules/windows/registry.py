@@ -1,8 +1,5 @@
 r"""Sets and removes keys and values of the registry.
 
-Values that you omit are unchanged. Keys that Windows itself needs, such as
-`HKLM:\SOFTWARE\Microsoft`, are never removed as a whole.
-
 ```yaml
 - name: Start full screen
   registry:
@@ -16,13 +13,17 @@ Values that you omit are unchanged. Keys that Windows itself needs, such as
     values: {ScreenSaveActive: "0"}
 ```
 
+Values that you leave out stay as they are. Keys that Windows itself needs, such as
+`HKLM:\SOFTWARE\Microsoft`, are never removed as a whole.
+
 ## Accounts that are signed out
 
-If the `user` is signed out, the task loads that account's registry file and unloads it afterwards,
-in a dry run too. An account that has never signed in is compared with the default profile, and gets
-its own profile at the first change. `HKCU:\Software\Classes` may need one earlier sign-in. An
-account that signs in while its file is loaded gets a temporary profile, so after a run was killed,
-run it again or restart the machine.
+If `user` is signed out, the task loads that account's registry file and unloads it afterwards, even
+in a dry run. An account that signs in meanwhile gets a temporary profile. A killed run may leave
+the file loaded, so run it again or restart the machine.
+
+An account that has never signed in is compared with the default profile. It gets its own profile at
+the first change. `HKCU:\Software\Classes` may work only after it has signed in once.
 """
 
 from __future__ import annotations
@@ -101,26 +102,26 @@ class Patch(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
 class Value(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: str
-    """Its name; `(Default)` is the value without a name."""
+    """The value's name. `(Default)` is the value without a name."""
     type: _TypeName | None = None
-    """`string`, `expand_string`, `dword`, `qword`, `binary` (a list of bytes) or `multi_string`;
-    `REG_SZ` and the like work, too. By default it is inferred from `data`; `0x1F` needs one."""
+    """`string`, `expand_string`, `dword`, `qword`, `binary`, `multi_string`, or a name such as
+    `REG_SZ`. By default, `data` decides, but `0x1F` needs a type."""
     data: object = None
-    """A string, an integer, `true` or `false`, or a list."""
+    """A string, an integer, `true`, `false` or a list. Binary data is a list of bytes."""
     patch: list[Patch] = []
-    """Instead of `data`: changes single bytes of an existing binary value."""
+    """Single bytes to change in an existing binary value, instead of `data`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the value."""
 
 
 class RegistryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: RegistryPath
-    """The key: `HKLM`, `HKCU`, `HKCR`, `HKU` or `HKCC`, or their long names, with or without a
-    colon."""
+    """The key. It starts with `HKLM`, `HKCU`, `HKCR`, `HKU`, `HKCC` or their long names. The colon
+    is optional."""
     user: str | None = None
-    """With `HKCU`: the account."""
+    """The account that `HKCU` refers to."""
     values: list[Value] | dict[str, Scalar | list[Scalar]] = []
-    """A map of names and data, or a list of the fields below."""
+    """A map from names to data, or a list with the fields below."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the key with its values and subkeys."""
 

@@ -1,18 +1,18 @@
 """Removes apps that come with Windows or its Store.
 
-Apps that Windows marks as not removable are left. If Windows refuses the removal in a remote
-session, a scheduled task does it as SYSTEM, and is removed afterwards. If an app cannot be removed,
-the task removes the others and then fails with its name; `ignore_errors` lets the playbook
-continue.
-
-Windows 10 LTSB 2016 and Server 2016 (build 14393) can remove an installed app only for the account
-that runs the task. For another account, use `scope: current_user` with `become`.
-
 ```yaml
 - name: Remove games
   remove_appx_packages:
     packages: ["Microsoft.Xbox*", Microsoft.MicrosoftSolitaireCollection]
 ```
+
+Apps that Windows marks as not removable are skipped. If another app cannot be removed, the task
+removes the rest and then fails with its name. Use `ignore_errors` to continue anyway.
+
+## On Windows 10 LTSB 2016 and Server 2016
+
+These versions can remove an installed app only for the account that runs the task. For another
+account, use `scope: current_user` with `become`.
 """
 
 from __future__ import annotations
@@ -40,10 +40,10 @@ _Name = Annotated[str, Meta(min_length=1, description="a name, optionally with w
 
 class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _Name
-    """The app with its publisher, as in `4DF9E0F8.Netflix`; `*` and `?` are wildcards. A name that
+    """The publisher and app, as in `4DF9E0F8.Netflix`. `*` and `?` are wildcards. A name that
     matches nothing is not an error."""
     scope: _Scope = "both"
-    """`provisioned` is what each new account gets, and `both` combines it with `all_users`."""
+    """`provisioned` means the apps that each new account gets. `both` adds `all_users` to that."""
     ensure: Literal["absent"] = "absent"
     """Apps can only be removed."""
 
@@ -52,7 +52,7 @@ class RemoveAppxPackagesParams(
     msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):
     packages: list[_Name | AppxPackage]
-    """The apps. A name alone has the default `scope`."""
+    """The apps. Each is a name, or a map of the fields below."""
 
 
 class Package(msgspec.Struct, frozen=True, kw_only=True):

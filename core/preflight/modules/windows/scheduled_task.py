@@ -1,14 +1,4 @@
-r"""Runs a program at a time, or when Windows starts.
-
-The task has one trigger and one action. It runs at normal priority, with no time limit and no
-condition on battery, idle time or network. Where an existing task differs from that, the diff shows
-it and the task is corrected; additional triggers and actions are removed. It keeps its other
-settings, and its account, repetition and restart settings unless you specify them.
-
-Set `run_as`, or you get a warning: a new task would run only while the account that registered it
-is signed in at the screen. Nobody is signed in at `startup`, so that trigger needs a service
-account such as `SYSTEM`. For a program with a window, use `onlogon`. A task with a stored password
-is changed only if you set `run_as`, which discards the password.
+r"""Runs a program at a set time, at sign-in, or when Windows starts.
 
 ```yaml
 - name: Restart each night
@@ -22,18 +12,39 @@ is changed only if you set `run_as`, which discards the password.
     run_as: SYSTEM
 ```
 
+The scheduled task has one trigger and one program. It runs at normal priority and without a time
+limit, whatever the state of the battery or network, and whether or not the machine is idle.
+
+## Choose the account
+
+Always set `run_as`. Without it, you get a warning, because a new task would run only while the
+account that registered it is signed in.
+
+Nobody is signed in at `startup`, so that trigger needs a service account such as `SYSTEM`. For a
+program with a window, use `onlogon` and the account that signs in.
+
 ## Stop and restart the program
 
-With `state` and without `execute`, the task must exist, and its definition stays as it is:
+Use `state` without `execute` to control an existing task and leave its definition alone:
 
 ```yaml
 - name: Restart the player
   scheduled_task: {path: Exhibit, name: Player, state: restarted}
 ```
 
-Stopping kills the program and its child processes, without asking them to save. A task counts as
-running only as long as its own program does, so a script must wait for the player that it starts.
-[Update the films](../../guides/update-films.md#on-windows) has a complete routine.
+Stopping kills the program and its children, without asking them to save. Starting fails if the
+task's account is not signed in. `restarted_if_running` leaves a stopped program alone.
+
+A task counts as running only while its own program does, so a script must wait for the player that
+it starts. [Update the films](../../guides/update-films.md#on-windows) has a complete routine.
+
+## Existing tasks
+
+An existing task is corrected to match the description above, and loses any additional triggers and
+actions. Its account, repetition and restart settings change only if you set them. Its other
+settings stay.
+
+To change a task that has a stored password, you must set `run_as`. That discards the password.
 """
 
 from __future__ import annotations
@@ -83,11 +94,11 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     name: Annotated[
         str, Meta(pattern=r'^[^\\/:*?"<>|\x00]+$', description='a name without \\ / : * ? " < > |')
     ]
-    """Its name."""
+    """The scheduled task's name."""
     path: str = "\\"
-    """Its folder; created if missing."""
+    """Its folder in the Task Scheduler, which is created if it is missing."""
     execute: str = ""
-    """The program; required unless `state` is set."""
+    """The program. It is required unless `state` is set."""
     arguments: str = ""
     """Its arguments, as one string."""
     working_dir: str = ""
@@ -95,33 +106,30 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     trigger: Literal["startup", "onlogon", "daily", "weekly", "once"] = "startup"
     """When it runs."""
     start_at: str | None = None
-    """A time; by default `03:00` for `daily` and `weekly`. `once` needs a date, too: `2030-05-01
-    03:00`."""
+    """The time of day, by default `03:00`. `once` needs a date too, as in `2030-05-01 03:00`."""
     delay: str | int | None = None
-    """The time to wait after `startup` or `onlogon`: `30s`, `PT30S` or seconds."""
+    """How long to wait after `startup` or `onlogon`, such as `30s`, `PT30S` or `30`."""
     days: list[Weekday] = []
-    """For `weekly`: a list such as `[monday, friday]`."""
+    """The days for `weekly`, such as `[monday, friday]`."""
     repeat_every: str | int | None = None
-    """Once the trigger has fired, start again at this interval unless still running: `1m` to 31
+    """After the trigger, starts the program again at this interval if it has ended. Use `1m` to 31
     days, or `0` for never."""
     restart_on_failure: bool | None = None
-    """`true`: if Windows cannot start the program, it retries each minute, 255 times. To restart a
-    program that crashes or exits, use `repeat_every: 1m`."""
+    """Retries each minute, 255 times, if Windows cannot start the program. For one that crashes or
+    exits, use `repeat_every`."""
     start_now: bool = False
-    """`true`: start the task if it was changed, has never run, or could not start last time. A
-    running program is not restarted."""
+    """Starts the task if it was changed, has never run, or could not start last time. A running
+    program is not restarted."""
     state: State | None = None
-    """`running`, `stopped`, `restarted`, or `restarted_if_running`, which leaves a stopped program
-    alone. Starting fails if the task's account is not signed in."""
+    """Starts or stops the program now."""
     run_as: str = ""
-    """`SYSTEM`, `LOCAL SERVICE`, `NETWORK SERVICE`, `Users` (whoever is signed in), or an account,
-    which must be signed in for the task to run. By default, a new task runs as the account that
-    registers it."""
+    """`SYSTEM`, `LOCAL SERVICE`, `NETWORK SERVICE`, `Users` for whoever is signed in, or an
+    account. An account must be signed in for the task to run."""
     run_level: Literal["least", "highest"] = "least"
     """`highest` runs it with the account's administrator rights."""
     enabled: bool | None = None
-    """`false` keeps the task, but stops it from being triggered, also after a reboot. The default
-    is `true`, but `false` with `state: stopped`."""
+    """`false` keeps the task but turns its trigger off. The default is `true`, except with
+    `state: stopped`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the task."""
 

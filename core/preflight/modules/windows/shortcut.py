@@ -1,14 +1,14 @@
 r"""Creates a shortcut, such as one on the desktop.
 
-Variables such as `%PUBLIC%` are expanded on the target. An existing shortcut keeps the properties
-that you omit.
-
 ```yaml
 - name: Player on the desktop
   shortcut:
     destination: '%PUBLIC%\Desktop\Player.lnk'
     target: C:\Exhibit\player.exe
 ```
+
+Variables such as `%PUBLIC%` are expanded on the target. An existing shortcut keeps the properties
+that you leave out.
 """
 
 from __future__ import annotations
@@ -42,11 +42,11 @@ class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
             description="a full path that ends in .lnk",
         ),
     ]
-    """The `.lnk` file; its folder is created."""
+    """The `.lnk` file. A missing folder is created."""
     target: str = ""
     """The program or file to open."""
     args: str | None = None
-    """Arguments for the target; an empty text removes them."""
+    """Arguments for the program. An empty text removes them."""
     icon: str = ""
     """A file, optionally followed by `,` and an icon index."""
     working_dir: str = ""

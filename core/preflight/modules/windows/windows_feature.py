@@ -1,8 +1,5 @@
 """Enables an optional feature with its dependencies, or disables it.
 
-If Windows refuses the change in a remote session, a scheduled task makes it as SYSTEM, and is
-removed afterwards.
-
 ```yaml
 - name: Media playback
   windows_feature: {name: MediaPlayback}

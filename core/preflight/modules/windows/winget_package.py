@@ -1,27 +1,32 @@
 """Installs and removes programs with winget.
 
-Versions are compared by parts, so `26.01` equals `26.1.0.0`. When winget only knows a lower bound,
-such as `> 3.0.17.4`, any `version` from that bound up is accepted with a warning. winget refuses
-downgrades: remove the package in an earlier task.
-
 ```yaml
 - name: Player
   winget_package:
     packages: [VideoLAN.VLC]
 ```
 
+## Versions
+
+Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget knows only a
+lower bound, such as `> 3.0.17.4`. Any `version` from that bound up is then accepted, with a
+warning.
+
+winget refuses to downgrade, so remove the package in an earlier task.
+
 ## Accounts that have not used winget
 
-Over WinRM or SSH, an account cannot set up winget or its source, and Windows may refuse to start
-winget at all; `become` is no substitute. The task then runs winget as SYSTEM through a temporary
-scheduled task, also in a dry run. Microsoft does not support that, and Store apps and MSIX packages
-cannot be installed this way. An installer's output appears only at its end, and a cancel may leave
-it running.
+An account cannot set up winget over WinRM or SSH, even with `become`. Sign in at the screen as that
+account, and run `winget source update` once. Or use [package](package.md) or
+[chocolatey_package](chocolatey_package.md).
 
-SYSTEM sees no account's own programs or sources, so this happens only if all packages of the task
-are `present`, with `scope: machine`, from the source `winget`. Their installers must declare that
-scope. Otherwise, sign in at the screen as the account and run `winget source update` once, or use
-[package](package.md) or [chocolatey_package](chocolatey_package.md).
+If winget does not work for the account, the task tries it as SYSTEM through a temporary scheduled
+task, even in a dry run. Microsoft does not support that, and it has limits:
+
+- All packages must be `present`, come from the source `winget`, and have `scope: machine`. Their
+  installers must declare that scope.
+- Store apps and MSIX packages cannot be installed.
+- An installer's output appears only at its end, and a cancel may leave it running.
 """
 
 from __future__ import annotations
@@ -89,21 +94,21 @@ class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     id: _Id
     """The package, such as `Git.Git`."""
     version: Scalar | None = None
-    """The exact version. By default any installed version is accepted."""
+    """The exact version. By default, any installed version is accepted."""
     source: str | None = None
-    """The name of a winget source; by default `winget` if it has the package, or else any."""
+    """The name of a winget source. The default is `winget`, or any other that has the package."""
     args: list[Scalar] = []
     """Further arguments for winget."""
     scope: Literal["machine", "user"] = "machine"
-    """If no installer declares this scope, winget chooses one, which may install only for the
-    connecting account; the task warns."""
+    """Who the package is for. If no installer declares this scope, the task warns, and winget may
+    install it for the login account only."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the package."""
 
 
 class WingetPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     packages: list[_Id | WingetPackage]
-    """The packages, which are processed in order. An ID alone means `ensure: present`."""
+    """The packages, in order. Each is an ID, or a map of the fields below."""
 
 
 class _WingetState(msgspec.Struct, frozen=True, kw_only=True):
