@@ -376,7 +376,7 @@ async def test_login_output_is_ignored(servers: Servers) -> None:
         (server.home("free") / ".bashrc").unlink()
 
 
-async def test_asyncssh_runs_unpatched_with_its_default_algorithms(servers):
+async def test_asyncssh_runs_unpatched_with_its_default_algorithms_and_gcm_first(servers):
     server = servers.get("LogLevel DEBUG3")
     log = server.folder / "sshd.log"
     async with ssh_target(server) as target:
@@ -392,8 +392,8 @@ async def test_asyncssh_runs_unpatched_with_its_default_algorithms(servers):
         pass
     proposals = log.read_text().split("peer client KEXINIT proposal")[-2:]
     for field in ("KEX algorithms", "ciphers ctos", "MACs ctos"):
-        ours, plain = (re.search(f"{field}: .*", proposal)[0] for proposal in proposals)
-        assert ours == plain
+        ours, plain = (re.search(rf"{field}: (\S*)", text)[1].split(",") for text in proposals)
+        assert ours == sorted(plain, key=lambda name: "-gcm@" not in name)
 
 
 @pytest.fixture

@@ -12,6 +12,8 @@ from preflight.targets.ssh.config_parser import matches_list
 from preflight.targets.ssh.route import Endpoint
 
 _OPTIONS = {"kexalgorithms": "kex_algs", "ciphers": "encryption_algs", "macs": "mac_algs"}
+# asyncssh prefers ChaCha20, which costs it several times as much CPU time for each packet.
+_DEFAULT_SPECS = {"ciphers": "^aes256-gcm@openssh.com,aes128-gcm@openssh.com"}
 _HOST_KEYS = "server_host_key_algs"
 _RSA = ("rsa-sha2-512", "rsa-sha2-256", "ssh-rsa")
 
@@ -30,7 +32,7 @@ def algorithm_options(endpoint: Endpoint, *, certificates: bool) -> dict[str, An
     """
     options: dict[str, Any] = {_HOST_KEYS: _host_key_algorithms(endpoint, certificates)}
     for name, option in _OPTIONS.items():
-        if spec := endpoint.algorithms.get(name):
+        if spec := endpoint.algorithms.get(name) or _DEFAULT_SPECS.get(name):
             # asyncssh understands the same syntax, but rejects names that only OpenSSH knows.
             prefix, names = _split(spec)
             if prefix == "-" and "*" in names:

@@ -56,6 +56,12 @@ def test_names_that_only_openssh_knows_are_skipped(tmp_path):
     assert "mac_algs" not in options
 
 
+def test_configured_ciphers_replace_the_preference_for_gcm(tmp_path):
+    assert options_for(tmp_path, {})["encryption_algs"].startswith("^aes256-gcm@openssh.com")
+    chacha = "chacha20-poly1305@openssh.com"
+    assert options_for(tmp_path, {"ciphers": chacha})["encryption_algs"] == chacha
+
+
 def options_for(folder, algorithms):
     endpoint = Endpoint(
         address="web",
