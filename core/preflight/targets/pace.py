@@ -36,18 +36,22 @@ class Pace:
         """The size of a block for a sender that keeps several in flight."""
         return max(int(self.window_bytes) // _BLOCKS, _MIN_BLOCK_BYTES)
 
+    def room(self, max_bytes: int) -> int:
+        """Return the size of the next block, or 0 if it does not fit into the window yet."""
+        size = min(self.block_bytes, max_bytes)
+        fits = not self._in_flight_bytes or self._in_flight_bytes + size <= self.window_bytes
+        return size if fits else 0
+
     async def wait_for_room(self, max_bytes: int, *, stall_s: float | None = None) -> int:
         """Wait until another block fits into the window, and return its size.
 
         Raises ``TimeoutError`` if no block arrives for ``stall_s`` seconds.
         """
-        while True:
-            size = min(self.block_bytes, max_bytes)
-            if not self._in_flight_bytes or self._in_flight_bytes + size <= self.window_bytes:
-                return size
+        while not (size := self.room(max_bytes)):
             self._arrived.clear()
             async with asyncio.timeout(stall_s):
                 await self._arrived.wait()
+        return size
 
     @contextmanager
     def in_flight(self, size: int) -> Generator[None]:

@@ -124,7 +124,7 @@ class Download:
     def __init__(self, path: str, into: Sink | None, limit_bytes: int | None) -> None:
         self.size = 0
         self.error: TargetError | None = None
-        self._path = path
+        self.path = path
         self._buffer = io.BytesIO()
         self._sink: Sink = self._buffer if into is None else into
         self._limit_bytes = limit_bytes
@@ -138,7 +138,7 @@ class Download:
         """Raise :class:`TargetError` if a file of ``size`` bytes exceeds the limit."""
         if self._limit_bytes is not None and size > self._limit_bytes:
             reason = f"has {size} bytes, more than the {self._limit_bytes} that may be read"
-            raise TargetError(f"can't read {self._path!r}: {reason}")
+            raise TargetError(f"can't read {self.path!r}: {reason}")
 
     def write(self, data: bytes) -> None:
         """Append ``data``. After a :class:`TargetError`, every later call raises it again."""
@@ -153,7 +153,7 @@ class Download:
             raise
         except (OSError, ValueError) as exc:  # ValueError: the sink was closed
             reason = describe_os_error(exc)
-            self.error = TargetError(f"can't save the download of {self._path!r}: {reason}")
+            self.error = TargetError(f"can't save the download of {self.path!r}: {reason}")
             raise self.error from exc
 
     def feed(self, data: bytes) -> None:

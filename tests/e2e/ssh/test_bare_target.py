@@ -39,6 +39,24 @@ async def test_files_arrive_and_keep_their_mode(servers: Servers, folder: Path) 
             assert sorted(os.listdir(folder)) == ["bin", "f"]
 
 
+@pytest.mark.parametrize("tools", [[], ["dd"]])
+async def test_a_large_file_is_read_with_or_without_dd(servers, folder, tools):
+    data = os.urandom(1_200_000)
+    (folder / "f").write_bytes(data)
+    server = busybox_server(servers, folder, *tools)
+    async with default_timeout(), ssh_target(server, "root") as target:
+        assert await target.get_file(str(folder / "f")) == data
+
+
+async def test_a_read_error_is_not_taken_for_the_end_of_a_large_file(servers, folder):
+    (folder / "f").write_bytes(bytes(1_200_000))
+    path = bare_path(folder / "bin", own={"dd": "echo part; exit 1"})
+    server = servers.isolated(f"SetEnv PATH={path}")
+    async with default_timeout(), ssh_target(server, "root") as target:
+        with pytest.raises(TargetError, match=r"can't read .*: Input/output error"):
+            await target.get_file(str(folder / "f"))
+
+
 async def test_file_is_kept_when_no_decoder_exists(servers: Servers, folder: Path) -> None:
     destination = folder / "f"
     async with (

@@ -46,7 +46,7 @@ async def test_command_runs_as_the_user_and_reads_only_its_own_stdin(
 async def test_files_are_written_and_read_as_the_user(servers: Servers, folder: Path) -> None:
     become = Become(password=PASSWORD)
     async with default_timeout(), ssh_target(servers.isolated(), "asks") as target:
-        for size in (10, 200_000):
+        for size in (10, 200_000, 1_200_000):
             path = folder / "f"
             await target.put_file(str(path), b"z" * size, mode=0o600, become=become)
             assert path.read_bytes() == b"z" * size

@@ -143,10 +143,11 @@ async def test_login_output_is_not_taken_for_the_result_of_a_stream(servers, fol
     noisy.write_text("echo welcome; echo to you >&2\n", encoding="ascii")
     try:
         async with default_timeout(), ssh_target(server) as target:
-            source = io.BytesIO(os.urandom(100_000))
+            source = io.BytesIO(os.urandom(1_200_000))
             result = await target.put_file_then(
                 str(path), source, "echo done", mode=None, become=None
             )
+            assert await target.get_file(str(path)) == source.getvalue()
     finally:
         noisy.unlink()
     assert (result.text, path.read_bytes()) == ("done\n", source.getvalue())

@@ -16,7 +16,7 @@ from preflight.targets.ssh import files as ssh_files
 from preflight.targets.ssh import streams
 from tests.support.ssh_fixtures import Servers, ssh_over
 from tests.support.sshd import sshd_skip_reason
-from tests.support.streams import wait_for_listing, wait_for_temporary
+from tests.support.streams import MIB, DigestSink, wait_for_listing, wait_for_temporary, write_zeros
 from tests.support.tcp_proxy import Proxy, proxy
 from tests.support.waiting import advance_clock, default_timeout, eventually
 
@@ -72,6 +72,41 @@ async def test_a_receiver_that_stops_reading_times_out(servers, folder, monkeypa
         with pytest.raises(TargetError, match="timed out"):
             await putting
         await wait_for_listing(folder)
+
+
+async def get_midway(target, line, folder):
+    """Start the download of a large file, and return its task while data is in flight."""
+    write_zeros(folder / "f", 24 * MIB)
+    (folder / "f").chmod(0o644)
+    line.rate, sink = 42_000, DigestSink()
+    getting = asyncio.ensure_future(target.get_file(str(folder / "f"), into=sink))
+    await eventually(lambda: sink.size > 30_000)
+    return getting
+
+
+async def test_a_cancelled_download_leaves_little_in_the_way_of_the_next_command(servers, folder):
+    server = servers.get()
+    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
+        getting = await get_midway(target, line, folder)
+        getting.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await getting
+        line.rate = 0
+        assert (await target.exec("echo on")).text == "on\n"
+        assert line.received_bytes < MIB
+
+
+async def test_stalled_download_times_out(servers, folder, monkeypatch):
+    server, stall_s = servers.get(), streams._STALL_S
+    async with proxy(server.port) as line, ssh_over(line, server) as target:
+        getting = await get_midway(target, line, folder)
+        line.freeze()
+        monkeypatch.setattr(streams, "_STALL_S", 0)  # a block in transit may restart the timer
+        await advance_clock(stall_s)
+        line.thaw()
+        line.rate = 0
+        with pytest.raises(TargetError, match=r"can't read .* timed out"):
+            await getting
 
 
 async def put_midway(target: Target, line: Proxy, folder: Path) -> asyncio.Task[None]:

@@ -99,10 +99,15 @@ def folder_commands(folder: str, source: str, names: Sequence[str]) -> Iterator[
 
 def script_command(script: str, env: Mapping[str, str], upload: Upload) -> StreamCommand:
     """Return a command that runs ``script`` with the content of ``upload`` as its stdin."""
+    return script_line(script, env), _blocks(upload)
+
+
+def script_line(script: str, env: Mapping[str, str]) -> str:
+    """Return one line that sets the variables and runs ``script``."""
     variables = b"".join(assignment(name, value) + b"\n" for name, value in env.items())
     text = variables + script.encode("utf-8", "surrogateescape")
     escaped = _NOT_IN_A_LINE.sub(lambda found: b"\\0%03o" % ord(found[0]), text).decode("ascii")
-    return f"eval \"$(printf %b '{escaped}')\"", _blocks(upload)
+    return f"eval \"$(printf %b '{escaped}')\""
 
 
 def _blocks(upload: Upload) -> Generator[bytes]:

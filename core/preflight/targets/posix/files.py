@@ -18,6 +18,7 @@ from preflight.interfaces.transfers import current_meter
 from preflight.targets.transfer import Upload
 
 _TEMPORARY_GLOB = ".preflight-*-*-*-*-*.tmp"
+_LARGE_BYTES = 1024 * 1024  # a work shell prints this much in the time that a stream needs to start
 _CONTROL = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
 
 
@@ -172,20 +173,45 @@ flush "$folder/" || :
 )
 """Flush the temporary folder's file system, and rename the folder to ``$P``."""
 
-READ = (
+_CHECK_READ = (
     DIE
     + r"""
 [ -d "$P" ] && die 'Is a directory'
-if [ -e "$P" ] && [ ! -f "$P" ]; then die 'is not a regular file'; fi
-if [ -e "$P" ] && [ -n "$L" ]; then
+size=0
+if [ -e "$P" ]; then
+  [ -f "$P" ] || die 'is not a regular file'
   size=$(stat -L -c %s -- "$P" 2>/dev/null || stat -L -f %z -- "$P" 2>/dev/null || wc -c <"$P")
   size=$((size))
-  [ "$size" -le "$L" ] || die "has $size bytes, more than the $L that may be read"
 fi
-exec cat <"$P"
+[ -z "$L" ] || [ "$size" -le "$L" ] || die "has $size bytes, more than the $L that may be read"
 """
 )
+_PRINT = 'exec cat <"$P"\n'
+
+READ = _CHECK_READ + _PRINT
 """Print a file. Fail if it exceeds ``$L`` bytes, unless that is empty."""
+
+LARGE = 96
+READ_UNLESS_LARGE = (
+    _CHECK_READ
+    + f'if [ "$size" -gt {_LARGE_BYTES} ] && command -v dd >/dev/null; then exit {LARGE}; fi\n'
+    + _PRINT
+)
+"""Like :data:`READ`, but exit with ``LARGE`` if :data:`READ_BLOCKS` would be faster."""
+
+READ_BLOCKS = (
+    _CHECK_READ
+    + r"""
+exec 3<"$P"
+while printf '\036%s\n' "$TOKEN" && read -r size; do
+  dd bs="$size" count=1 <&3 2>/dev/null || die 'Input/output error'
+done
+"""
+)
+"""For each size on stdin, print the file's next block, which is empty at the end of the file.
+
+A marker with ``$TOKEN`` comes first, and after each block.
+"""
 
 
 def write_variables(upload: Upload, mode: int | None, temporary: str) -> dict[str, str]:

@@ -193,6 +193,8 @@ class Channel(asyncssh.SSHClientSession[bytes]):
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None] = ignore,
         on_close: Callable[[], None] = ignore,
+        *,
+        window_bytes: int = _WINDOW_BYTES,
     ) -> None:
         self.exit_code: int | None = None
         self.exited = asyncio.Event()
@@ -202,6 +204,7 @@ class Channel(asyncssh.SSHClientSession[bytes]):
         self._on_stdout = on_stdout
         self._on_stderr = on_stderr
         self._on_close = on_close
+        self._window_bytes = window_bytes
         self._on_sent: Callable[[], None] = ignore
         self._channel: asyncssh.SSHClientChannel[bytes] | None = None
 
@@ -222,7 +225,7 @@ class Channel(asyncssh.SSHClientSession[bytes]):
                         command,
                         encoding=None,
                         request_pty=False,
-                        window=_WINDOW_BYTES,
+                        window=self._window_bytes,
                     )
                 except BaseException:
                     await self.kill()  # the command may have started

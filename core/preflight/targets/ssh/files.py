@@ -2,7 +2,8 @@
 
 A file is sent in one of two ways. A small one goes inline, with its script through the work shell,
 in one round trip. Any other is streamed to its script on a channel of its own. Folders are streamed
-as tar archives over several channels. Files are read with ``cat`` in the work shell.
+as tar archives over several channels. The work shell prints a small file that is read, and a large
+one is streamed.
 """
 
 from __future__ import annotations
@@ -29,11 +30,12 @@ from preflight.targets.posix.files import (
     DISCARD,
     DISCARD_SCRATCH,
     FILL_SCRATCH,
+    LARGE,
     MAKE_FOLDER,
     MAKE_SCRATCH,
     ONLY_WRITTEN,
     PREPARE,
-    READ,
+    READ_UNLESS_LARGE,
     REMOVE,
     STREAM_THEN,
     WRITE_THEN,
@@ -48,7 +50,7 @@ from preflight.targets.posix.shell import MAX_INLINE_BYTES
 from preflight.targets.posix.work_shell import ignore
 from preflight.targets.ssh.connection import ConnectionPool
 from preflight.targets.ssh.shell import Command, RemoteShell
-from preflight.targets.ssh.streams import OnExit, StreamSender
+from preflight.targets.ssh.streams import OnExit, StreamReceiver, StreamSender
 from preflight.targets.transfer import Download, Upload, describe_os_error
 
 _CLEAN_S = 2.0  # to wait for a temporary file's removal, which then continues unattended
@@ -109,9 +111,16 @@ class Files:
     async def get(self, path: str, into: Sink | None, limit_bytes: int | None) -> bytes:
         """Read a file into a sink, or return its content."""
         download, stderr = Download(path, into, limit_bytes), LineReader("err", None, _OUTPUT_BYTES)
-        command = Command(READ, read_variables(path, limit_bytes))
-        code = await self._shell.run(command, download.feed, stderr.feed)
-        check_exit(code, stderr.captured, "read", path)
+        env = read_variables(path, limit_bytes)
+        code = await self._shell.run(Command(READ_UNLESS_LARGE, env), download.feed, stderr.feed)
+        if code == LARGE:
+            receiver = StreamReceiver(env, download, self._shell.become)
+            try:
+                await self._connections.with_free_channel(receiver.run)
+            except TargetUnreachable as exc:
+                raise TargetError(f"can't read {path!r}: {exc.message}") from exc
+        else:
+            check_exit(code, stderr.captured, "read", path)
         if download.error is not None:
             raise download.error
         return download.content

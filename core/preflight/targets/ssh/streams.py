@@ -1,4 +1,4 @@
-"""Stream data to commands on a POSIX target, each on an SSH channel of its own.
+"""Stream data to and from commands on a POSIX target, each on an SSH channel of its own.
 
 A command travels as the first line of its channel's input, and the data follows unencoded. After
 each block, the sender asks the server for a keepalive reply, which shows that the block has
@@ -6,14 +6,16 @@ arrived. From those replies, :class:`Pace` decides how much may be in flight.
 
 A command takes three round trips: to open the channel, to start the shell, and for the data and
 the result. Data that exceeds the pace's window takes more.
+
+A download works the other way round: the receiver asks for each block, as its own pace allows.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable, Generator, Iterator
-from contextlib import closing
+from collections.abc import Callable, Generator, Iterator, Mapping
+from contextlib import ExitStack, closing
 from functools import partial
 from itertools import chain
 
@@ -23,17 +25,22 @@ from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import current_meter
 from preflight.system.asyncssh_adapter import ping
 from preflight.system.cancellation import unwrap_exception_group
-from preflight.targets.posix.archive import ChunkReader, StreamCommand
-from preflight.targets.posix.work_shell import ignore
+from preflight.targets.pace import Pace
+from preflight.targets.posix.archive import ChunkReader, StreamCommand, script_line
+from preflight.targets.posix.files import READ_BLOCKS, check_exit
+from preflight.targets.posix.shell import new_token
+from preflight.targets.posix.work_shell import MarkerParser, ignore
 from preflight.targets.ssh.connection import (
     Channel,
     ChannelRefusedError,
     Connection,
     ConnectionPool,
 )
+from preflight.targets.transfer import Download
 
 _EVAL_LINE = 'IFS= read -r line; eval "$line"'  # keeps the command away from the login shell
 _BLOCK_BYTES = 256 * 1024  # eight blocks fill OpenSSH's window of 2 MiB for a channel
+_MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024  # in flight
 _OUTPUT_BYTES = 4096
 _STALL_S = 30.0  # without the arrival of any block that was sent
 
@@ -99,10 +106,7 @@ class StreamSender:
     async def _send(self, line: str, stdin: Generator[bytes], connection: Connection) -> None:
         stderr = LineReader("err", None, _OUTPUT_BYTES)
         with closing(Channel(self._on_stdout, stderr.feed)) as channel:
-            if self._become is None:
-                await channel.open(connection, f"exec /bin/sh -c '{_EVAL_LINE}'")
-            else:
-                await channel.open_with_sudo(connection, self._become, _EVAL_LINE)
+            await _open(channel, connection, self._become)
             if not await self._is_ready():
                 return
             channel.write(f"{line}\n".encode())
@@ -110,8 +114,7 @@ class StreamSender:
             try:
                 await self._pump(reader, channel, connection)
             except TimeoutError:
-                message = f"the transfer timed out: nothing has arrived for {_STALL_S:g} s"
-                raise TargetUnreachable(message) from None
+                raise _stall_error() from None
             finally:
                 await reader.aclose()
             await channel.closed.wait()
@@ -153,3 +156,70 @@ class StreamSender:
         """Count ``size`` bytes as in flight until the server has read all that was sent."""
         with self._pace.in_flight(size):
             await ping(connection.ssh)
+
+
+class StreamReceiver:
+    """One download, which runs :data:`READ_BLOCKS` with the variables ``env``."""
+
+    def __init__(self, env: Mapping[str, str], download: Download, become: Become | None) -> None:
+        self._env = env
+        self._download = download
+        self._become = become
+        self._pace = Pace(_MAX_DOWNLOAD_BYTES)
+        self._pieces: list[bytes] = []  # of the block that is arriving
+        self._blocks = asyncio.Queue[bytes | None]()  # None once the channel has closed
+
+    async def run(self, connection: Connection) -> None:
+        """Read the file. Raises :class:`TargetUnreachable` after a disconnect or a stall."""
+        token, stderr = new_token(), LineReader("err", None, _OUTPUT_BYTES)
+        stdout = MarkerParser(token, self._pieces.append, self._end_block)
+        on_close = partial(self._blocks.put_nowait, None)
+        # asyncssh renews a window only when half of it is used up.
+        channel = Channel(stdout.feed, stderr.feed, on_close, window_bytes=2 * _MAX_DOWNLOAD_BYTES)
+        with closing(channel):
+            await _open(channel, connection, self._become)
+            channel.write(f"{script_line(READ_BLOCKS, {**self._env, 'TOKEN': token})}\n".encode())
+            login_output = await self._next_block()
+            if login_output is not None and await self._receive(channel):
+                return
+        if channel.exit_code is None and not connection.is_open:
+            raise connection.lost_error()
+        # Without the end of the file, even an exit code of 0 means that it was aborted.
+        check_exit(channel.exit_code or None, stderr.captured, "read", self._download.path)
+
+    async def _receive(self, channel: Channel) -> bool:
+        """Request and save blocks, and return whether the end of the file was reached."""
+        requests: deque[ExitStack] = deque()  # each counts a block as in flight until it is closed
+        while True:
+            while size := self._pace.room(_BLOCK_BYTES):
+                requests.append(ExitStack())
+                requests[-1].enter_context(self._pace.in_flight(size))
+                channel.write(b"%d\n" % size)
+            block = await self._next_block()
+            if not block:
+                return block is not None
+            requests.popleft().close()
+            self._download.write(block)
+
+    async def _next_block(self) -> bytes | None:
+        try:
+            async with asyncio.timeout(_STALL_S):
+                return await self._blocks.get()
+        except TimeoutError:
+            raise _stall_error() from None
+
+    def _end_block(self, _fields: list[str]) -> None:
+        self._blocks.put_nowait(b"".join(self._pieces))
+        self._pieces.clear()
+
+
+async def _open(channel: Channel, connection: Connection, become: Become | None) -> None:
+    """Start a shell that runs the first line of its input."""
+    if become is None:
+        await channel.open(connection, f"exec /bin/sh -c '{_EVAL_LINE}'")
+    else:
+        await channel.open_with_sudo(connection, become, _EVAL_LINE)
+
+
+def _stall_error() -> TargetUnreachable:
+    return TargetUnreachable(f"the transfer timed out: nothing has arrived for {_STALL_S:g} s")
