@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.project.watch import Destination
-from tests.support.alerts import Passes, observe
+from tests.support.alerts import Passes, observe, offline
 
 
 def watch(letters, **options):
@@ -104,3 +104,55 @@ def test_a_destination_hears_only_of_its_targets_but_always_of_the_end():
 def test_reminders_wait_for_opening_time():
     told = "1 alert offline, 3 reminder offline, 7 reminder offline"
     assert watch("ooooo__oo", remind="2h") == told
+
+
+def test_a_reminder_is_not_sent_early():
+    assert watch("oooo", remind="3h") == "1 alert offline"
+    assert watch("ooooo", remind="3h") == "1 alert offline, 4 reminder offline"
+
+
+def test_one_reminder_covers_the_younger_alerts_too():
+    passes = Passes(alert_after=1, audience="ab", remind="2h")
+    passes.make({"a": offline()})
+    passes.make({"a": offline(), "b": offline()})
+    told = passes.make({"a": offline(), "b": offline()})
+    assert [(each.event, each.target) for each in told] == [("reminder", "a"), ("reminder", "b")]
+
+
+def test_a_recovery_does_not_remind_of_drift():
+    passes = Passes(alert_after=1)
+    passes.make({"a": observe(Player="unhealthy", drift=True)})
+    (notice,) = passes.make({"a": observe(Player="healthy", drift=True)})
+    assert (notice.event, notice.problem) == ("recovery", "unhealthy")
+
+
+@pytest.mark.parametrize(
+    ("letters", "since"),
+    [
+        (".uu", ["02"]),
+        ("u.u", ["01"]),
+        ("uu..uu", ["01", "01", "05"]),
+        ("uu.u......", ["01", "01"]),
+    ],
+)
+def test_an_alert_dates_from_the_first_bad_pass_since_the_last_recovery(letters, since):
+    passes = Passes()
+    told = [notice for letter in letters for notice in passes.of_letter(letter)]
+    assert [notice.since.partition("T")[2][:2] for notice in told] == since
+
+
+@pytest.mark.parametrize(
+    ("letters", "end"),
+    [("uu.x", "3 recovery"), ("uu.uxxxxxx", "9 unwatched"), ("uu.u.xxxxx", "9 recovery")],
+)
+def test_a_deleted_check_has_recovered_only_if_it_last_passed(letters, end):
+    assert watch(letters) == f"1 alert unhealthy, {end} unhealthy"
+
+
+def test_closing_time_forgets_suspicions_but_not_alerts():
+    assert watch("u_u") == ""
+    assert watch("uu_u") == "1 alert unhealthy"
+
+
+def test_a_problem_that_returns_before_its_recovery_must_stay_away_for_long():
+    assert watch("uu.u......") == "1 alert unhealthy, 9 recovery unhealthy"

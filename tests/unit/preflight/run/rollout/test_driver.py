@@ -38,7 +38,7 @@ from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling import offline_targets
 from tests.support.events import Recorder
 from tests.support.runner_harness import RootTarget
-from tests.support.waiting import default_timeout
+from tests.support.waiting import default_timeout, yield_to_loop
 
 NAMES = [f"k{number}" for number in range(12)]
 LOBBY = ["k3", "k4"]
@@ -335,8 +335,7 @@ async def test_a_pause_holds_the_next_wave(project):
     running = asyncio.create_task(fleet.run())
     async with default_timeout():
         await paused.wait()
-    for _ in range(200):
-        await asyncio.sleep(0)
+    await yield_to_loop(200)
     assert fleet.changed == ["k0"]
     fleet.control.steer("continue")
     assert (await running, len(fleet.changed), fleet.states) == (0, 6, ["paused", "running"])
@@ -497,3 +496,21 @@ async def test_a_failed_check_hides_the_next_unless_all_are_asked_for(
     await fleet.run()
     (after,) = fleet.recorder.of(HealthChecked, phase="after")
     assert len(after.checks) == count
+
+
+async def test_cancelling_a_target_in_its_soak_halts(project):
+    fleet = Fleet(project, "1,rest")
+    fleet.on(WaveChanged, lambda: fleet.control.cancel("k0", "operator"), state="soaking")
+    assert await fleet.run() != 0
+    assert (fleet.changed, fleet.states) == (["k0"], ["halted"])
+
+
+async def test_a_pause_contacts_no_further_target(project):
+    fleet = Fleet(project, "rest", count=2, concurrency=1)
+    fleet.on(HealthStarted, lambda: fleet.control.steer("pause"), phase="after")
+    running = asyncio.create_task(fleet.run())
+    await fleet.recorder.wait_for(TargetFinished)
+    await yield_to_loop(200)
+    assert {event.target for event in fleet.recorder.of(HealthStarted)} == {"k0"}
+    fleet.control.steer("continue")
+    assert await running == 0

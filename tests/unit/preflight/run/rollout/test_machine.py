@@ -5,8 +5,10 @@ import pytest
 from preflight.events import (
     CheckOutcome,
     Counts,
+    Diagnostic,
     HealthChecked,
     PlannedWave,
+    RolloutChanged,
     RolloutPlan,
     TargetJudged,
     WaveChanged,
@@ -26,19 +28,23 @@ def health(verdict="healthy", **others):
     return HealthChecked(phase="soak", verdict=worst, checks=checks)
 
 
+def planned_wave(text, passed):
+    """Each letter is a target. ``ab`` is a group, ``AB`` is resumed, and ``2ab`` has a size."""
+    if text[0].isdigit():
+        return PlannedWave(name=text, kind="size", size=int(text[0]), targets=[*text[1:]])
+    return PlannedWave(
+        name=text,
+        kind="resumed" if text.isupper() else "group",
+        targets=[*text],
+        passed=[name for name in text if name in passed],
+    )
+
+
 class Rollout(RolloutMachine):
-    """A started rollout. Each wave is a string of targets, and one in capitals is resumed."""
+    """A started rollout."""
 
     def __init__(self, *waves, has_console=True, max_failed=0, soak_ms=1, passed=""):
-        planned = [
-            PlannedWave(
-                name=wave,
-                kind="resumed" if wave.isupper() else "group",
-                targets=[*wave],
-                passed=[name for name in wave if name in passed],
-            )
-            for wave in waves
-        ]
+        planned = [planned_wave(wave, passed) for wave in waves]
         plan = RolloutPlan(waves=planned, soak_ms=soak_ms, max_failed=max_failed)
         self.events = []
         super().__init__(plan, self.events.append, lambda: has_console)
@@ -59,6 +65,9 @@ class Rollout(RolloutMachine):
     def soak(self):
         self.soak_time_is_up()
         self.checked_all()
+
+    def told(self, kind):
+        return [event for event in self.events if isinstance(event, kind)]
 
     @property
     def called(self):
@@ -265,3 +274,176 @@ def test_a_target_that_no_check_applies_to_is_judged_with_that_reason():
         each.target: each.reason for each in rollout.events if isinstance(each, TargetJudged)
     }
     assert reasons == {"a": "has no health check that applies to it", "b": ""}
+
+
+@pytest.mark.parametrize(
+    ("waves", "unchanged", "substitutes"),
+    [
+        (["2ab", "3cde"], "a", "c"),
+        (["2ab", "3cde"], "ab", "cd"),
+        (["2ab", "cd", "1e"], "ab", "e"),  # a later group keeps its targets
+        (["2ab", "cd"], "a", ""),
+        (["2ab", "cd"], "ab", "c"),  # unless the wave has no proof at all
+        (["ab", "cd"], "a", ""),
+        (["ab", "cd", "1e"], "ab", "c"),
+    ],
+)
+def test_a_wave_takes_as_many_further_targets_as_it_lacks_proofs(waves, unchanged, substitutes):
+    rollout = Rollout(*waves)
+    for name in "ab":
+        rollout.change(name, counts=Counts(changed=int(name not in unchanged)))
+    assert rollout.called == substitutes
+
+
+def test_a_size_before_groups_that_hold_all_targets_is_taken_from_the_first():
+    assert Rollout("2", "abc", "d").called == "ab"
+
+
+def test_late_targets_go_in_waves_of_the_last_size():
+    rollout = Rollout("1a", "1b", "1c", soak_ms=0)
+    rollout.went_offline("a")
+    rollout.went_offline("b")
+    rollout.change("c")
+    rollout.obey("pause")
+    rollout.came_online("a")
+    rollout.came_online("b")
+    rollout.obey("continue")
+    assert rollout.called == "a"
+
+
+def test_a_wave_without_proof_waits_for_its_offline_target():
+    rollout = Rollout("ab")
+    rollout.went_offline("a")
+    rollout.change("b", counts=Counts())
+    assert {event.state for event in rollout.told(WaveChanged)} == {"running"}
+
+
+def test_a_target_that_passed_in_the_retried_run_is_no_proof_when_it_comes_late():
+    rollout = Rollout("A", "b", "c", passed="A")
+    rollout.went_offline("A")
+    rollout.came_online("A")
+    rollout.change("b", counts=Counts())
+    assert rollout.called == "A"
+    rollout.change("A", counts=Counts())
+    assert rollout.called == "c"
+    assert rollout.told(WaveChanged)[-1].wave == 2
+
+
+def test_proof_includes_a_check_that_applied_only_after_the_change():
+    rollout = Rollout("a", "bc")
+    rollout.change("a", after=health(screen="healthy"))
+    rollout.soak()
+    assert [rollout.begin(name, checks=["screen"]) for name in "bc"] == [True, True]
+
+
+def test_the_target_that_goes_first_is_named_once():
+    rollout = after_the_canary("bcd")
+    for name in "bcd":
+        rollout.begin(name, "film")
+    (note,) = rollout.told(Diagnostic)
+    assert note.summary.startswith("b goes first: no earlier target has proved 'Task'")
+
+
+def test_a_soak_ends_early_if_all_its_targets_have_failed():
+    rollout = Rollout("a", "b", max_failed=1)
+    rollout.change("a")
+    rollout.checked("a", health("unhealthy"))
+    assert rollout.called == "b"
+
+
+def test_a_pause_does_not_prolong_the_last_soak():
+    rollout = Rollout("a")
+    rollout.change("a")
+    rollout.obey("pause")
+    rollout.soak()
+    assert rollout.phase is Phase.DONE
+
+
+def test_a_question_prolongs_even_the_last_soak():
+    rollout = Rollout("a")
+    rollout.change("a")
+    rollout.checked("a", health("unknown"))
+    rollout.soak_time_is_up()
+    assert rollout.phase is Phase.SOAKED
+    rollout.checked("a", health("unknown"))
+    rollout.obey("accept")
+    assert rollout.phase is Phase.CONFIRMING
+
+
+def test_an_acceptance_ends_once_the_target_is_healthy_again():
+    rollout = Rollout("a", "b")
+    rollout.change("a", after=health("unknown"), status="failed")
+    rollout.obey("accept")
+    rollout.checked("a", health())
+    rollout.checked("a", health("unknown"))
+    assert rollout.is_blocked
+
+
+def test_nobody_is_asked_about_a_passed_target_when_no_target_is_left():
+    rollout = Rollout("a", soak_ms=0)
+    rollout.change("a")
+    rollout.checked("a", health("unknown"))
+    assert (rollout.is_blocked, rollout.members.by_name["a"].is_lapsed) == (False, True)
+
+
+@pytest.mark.parametrize(("verdict", "soaks"), [("unknown", True), ("unhealthy", False)])
+def test_a_cured_target_soaks_until_it_relapses(verdict, soaks):
+    rollout = Rollout("a")
+    rollout.change("a", before=health("unhealthy"))
+    rollout.checked("a", health(verdict))
+    assert (rollout.phase is Phase.SOAKING, rollout.halt) == (soaks, None)
+
+
+def test_a_resumed_target_has_no_old_failures_to_be_excused_for():
+    rollout = Rollout("A", "b")
+    rollout.change("A", before=health("unhealthy"))
+    rollout.checked("A", health("unhealthy"))
+    assert rollout.halt is not None
+
+
+def test_a_changed_target_that_is_cancelled_has_failed():
+    rollout = after_the_canary("b")
+    rollout.check_cancelled("a")
+    assert rollout.halt.reason == "a was cancelled"
+    assert rollout.members.by_name["a"].is_lapsed
+
+
+def test_a_target_fails_only_once():
+    rollout = after_the_canary("b", max_failed=1)
+    for _ in range(2):
+        rollout.checked("a", health("unhealthy"))
+    rollout.check_cancelled("a")
+    assert [each.judgement for each in rollout.told(TargetJudged)] == ["proving", "failed"]
+
+
+@pytest.mark.parametrize(
+    ("max_failed", "reason"),
+    [
+        (0, "a failed"),
+        (2, "more than 2 failed: a failed; b failed; c failed"),
+        (3, "more than 3 failed: a failed; b failed; c failed; and 1 more"),
+    ],
+)
+def test_a_halt_names_the_first_failures(max_failed, reason):
+    rollout = Rollout("abcde", max_failed=max_failed)
+    for name in "abcde":
+        rollout.finished(name, TargetResult(status="failed"))
+    assert (rollout.halt.reason, rollout.halt.by_operator) == (reason, False)
+
+
+def test_each_change_of_state_is_announced_once_with_the_wave_that_ran_last():
+    rollout = Rollout("a", "b", soak_ms=0)
+    rollout.obey("pause")
+    rollout.change("a")
+    rollout.checked("a", health("unknown"))
+    for command in ("pause", "accept", "continue", "halt", "continue", "halt"):
+        rollout.obey(command)
+    assert [(event.state, event.wave) for event in rollout.told(RolloutChanged)] == [
+        ("paused", 1),
+        ("asking", 1),
+        ("paused", 1),
+        ("running", 1),
+        ("halted", 2),
+    ]
+    assert rollout.halt.by_operator
+    assert not rollout.begin("b")

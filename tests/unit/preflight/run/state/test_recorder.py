@@ -11,6 +11,7 @@ from preflight.modules.support.effects import guard_of
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files
 from preflight.run.state.digests import Digests
+from preflight.run.state.model import PlaybookState
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.state.triggers import abandoned_triggers
 
@@ -312,3 +313,118 @@ async def test_result_is_saved_before_the_target_finishes(tmp_path, monkeypatch)
     run.finish("conf", "ok")
     await asyncio.wait_for(written.wait(), 5)
     assert files.read_state(run.path, "pc", DIGESTS).tasks["conf"].status == "ok"
+
+
+async def test_cause_that_is_cancelled_before_its_change_leaves_no_trigger(tmp_path):
+    run = Run(tmp_path)
+    await run.recorder.before_change("pc", "conf", {}, {})
+    run.recorder(TaskStarted(target="pc", task="conf", name="", module="", index=0, phase="check"))
+    run.finish("conf", "cancelled")
+    assert run.stored_due == []
+
+
+@pytest.mark.parametrize(("reads", "causes"), [({}, ["conf"]), ({"key": "it"}, ["conf", "key"])])
+async def test_second_cause_is_saved_only_if_the_handler_reads_its_result(tmp_path, reads, causes):
+    handler = replace(RESTART, on_change=["conf", "key"], reads=reads)
+    tasks = [CONF, replace(CONF, key="key"), handler]
+    run = Run(tmp_path, tasks)
+    await run.apply("conf")
+    await run.apply("key")
+    assert sorted(await Run(tmp_path, tasks).recorder.claim("pc", "restart")) == causes
+
+
+async def test_each_handler_has_its_own_trigger(tmp_path):
+    reload = replace(RESTART, key="reload", params={"name": "b"})
+    tasks = [CONF, RESTART, reload, replace(RESTART, key="other", params={}, on_change=["setup"])]
+    await Run(tmp_path, tasks).apply("conf")
+    later = Run(tmp_path, tasks, name="later")
+    assert not await later.is_due("other")
+    assert await later.is_due()
+    later.finish("restart", "changed")
+    assert later.stored_due == ["reload"]
+    assert await Run(tmp_path, tasks, alive=["later"]).is_due("reload")
+
+
+async def test_claim_leaves_the_trigger_of_a_live_run_for_the_same_handler(tmp_path):
+    await Run(tmp_path, name="live").apply("conf")
+    await Run(tmp_path, alive=["live"]).apply("conf")
+    heir = Run(tmp_path, alive=["live"])
+    assert await heir.is_due()
+    heir.finish("restart", "changed")
+    assert heir.stored_due == ["restart"]
+
+
+async def test_damaged_state_neither_invents_nor_hides_the_work_of_this_run(tmp_path):
+    run = Run(tmp_path, read_only=True)
+    run.path.parent.mkdir(parents=True)
+    run.path.write_text("{")
+    assert (await run.is_due(), await run.unfinished()) == (False, {})
+    run.finish("conf", "changed")
+    assert await run.is_due()
+
+
+async def test_state_of_another_playbook_is_kept_and_reported_once(tmp_path):
+    first = Run(tmp_path)
+    await first.apply("conf")
+    foreign = first.path.read_text().replace("site.yml", "other.yml")
+    first.path.write_text(foreign)
+    run = Run(tmp_path)
+    assert "holds the state of other.yml" in await run.begin("conf")
+    run.end()
+    assert (len(run.warnings), run.path.read_text()) == (1, foreign)
+
+
+@pytest.mark.parametrize(
+    ("handlers", "due"),
+    [
+        ({"restart": "b", "moved": "a"}, ["moved"]),  # as after adding an unnamed one before it
+        ({"old": "b", "new": "c"}, ["new"]),
+        ({"old": "a", "new": "a"}, ["new"]),
+        ({"old": "b"}, []),
+    ],
+)
+async def test_trigger_goes_to_the_same_definition_or_else_a_new_handler(tmp_path, handlers, due):
+    first = Run(tmp_path, [CONF, RESTART, replace(CONF, key="old")])
+    first.finish("old", "ok")
+    await first.apply("conf")
+    first.end()
+    specs = [replace(RESTART, key=key, params={"name": name}) for key, name in handlers.items()]
+    later = Run(tmp_path, [CONF, *specs])
+    assert [key for key in handlers if await later.is_due(key)] == due
+
+
+async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
+    paths = files.state_paths(tmp_path, tmp_path, None, single_target=False)
+    for target, playbook, due in [
+        ("a", "gone.yml", ["not selected"]),
+        ("b", "a.yml", ["still there"]),
+        ("b", "done.yml", []),
+        ("b", "gone.yml", ["restart"]),
+    ]:
+        state = PlaybookState(version=files.VERSION, target=target, playbook=playbook, due=due)
+        with files.lock_state(paths.of(target, playbook)):
+            files.write_state(paths.of(target, playbook), state)
+    (tmp_path / "a.yml").touch()
+    (warning,) = abandoned_triggers(
+        paths, DIGESTS, root=tmp_path, current="site.yml", inventory=["a", "b"], targets=["b"]
+    )
+    assert "due on b (restart), but playbook gone.yml was not found" in warning
+
+
+async def test_loop_keeps_its_progress_when_it_fails(tmp_path):
+    run = Run(tmp_path)
+    await run.begin("setup")
+    for index, status in enumerate(["changed", "failed", "ok"]):
+        run.finish_item("setup", index, status)
+    run.finish("setup", "failed")
+    partial = (await Run(tmp_path).unfinished())["setup"]
+    assert (partial.finished_items, partial.incomplete_paths) == ([0, 2], None)
+
+
+async def test_another_run_does_not_clear_the_mark_of_a_running_command(tmp_path):
+    await Run(tmp_path, name="owner").begin("setup")
+    other = Run(tmp_path, alive=["owner"])
+    await other.unfinished()
+    other.finish("setup", "ok")
+    other.end()
+    assert "setup" in await Run(tmp_path).unfinished()
