@@ -118,6 +118,7 @@ flush() {
 # to the whole group. GNU cp copies the ACL and the SELinux label. BusyBox neither copies an ACL nor
 # shows it in ls, so there it takes getfacl and setfacl.
 ACL = r"""
+sees_acls=
 acl_tool() ( PATH=$PATH:/usr/bin:/bin; exec "$@" ) 2>/dev/null
 has_acl() {
   case $(ls -Lldn -- "$1") in ??????????+*) return 0 ;; esac
@@ -126,7 +127,7 @@ has_acl() {
 }
 copy_acl() {
   cp --attributes-only --preserve=all --no-preserve=ownership,timestamps,xattr -- "$1" "$2" \
-    2>/dev/null && return
+    2>/dev/null && sees_acls=yes && return
   acl=$(acl_tool getfacl -cn -- "$1") &&
     printf '%s\n' "$acl" | acl_tool setfacl --set-file=- -- "$2" && return
   if has_acl "$1" || has_acl "$2"; then
@@ -136,6 +137,72 @@ copy_acl() {
 }
 """
 """Defines ``has_acl FILE``, and ``copy_acl FROM TO``, which fails rather than lose an ACL."""
+
+# With BusyBox alone, nothing shows whether group bits are really the mask of an ACL. If they grant
+# more than others have, the only way to keep them safely is to keep the inode. Writing it in place
+# would expose partial content, so a copy stands in for it meanwhile:
+#
+#   1. The old inode gets a second name, and a copy without the group's rights takes its place.
+#   2. The old inode gets the new content, or after a failure the old content again.
+#   3. It is renamed back.
+#
+# Whoever has the inode open, or another link to it, would see it change, so that is refused.
+REFILL = r"""
+may_hide_acl() {
+  [ -z "$sees_acls" ] && [ $((0$1 >> 3 & ~0$1 & 7)) != 0 ] && [ -d /proc/self/fd ] &&
+    ! ls --version >/dev/null 2>&1 && ! acl_tool getfacl -cn -- "$2" >/dev/null
+}
+is_in_use() {
+  for descriptor in /proc/[0-9]*/fd/*; do [ ! "$descriptor" -ef "$1" ] || return 0; done
+  grep -hsF -- "/${1##*/}" /proc/[0-9]*/maps | grep -q " $2 "
+}
+refill() (
+  file=$1 new=$2 inode=${temporary%.tmp}1.tmp stand_in=${temporary%.tmp}2.tmp
+  refuse() {
+    echo "$file: it may have an ACL, and $1; install getfacl and setfacl, or set mode" >&2
+    exit 1
+  }
+  give() { chown "$1" "$3" || chgrp "${1#*:}" "$3"; chmod "$2" "$3"; } 2>/dev/null
+  trap 'rm -f -- "$inode" "$stand_in"' EXIT
+  rm -f -- "$inode" "$stand_in" && (umask 077; set -C; : >"$stand_in") || exit 1
+  command -v ln >/dev/null || refuse 'ln is missing'
+  ln -- "$stand_in" "$inode" 2>/dev/null || exit 2  # no hard links, as on FAT, so no ACLs either
+  rm -f -- "$inode"
+  set -f -- $(ls -lind -- "$file")
+  number=$1 links=$3 old_owner=$4:$5
+  set +f
+  [ "$links" -le 1 ] || refuse 'has other hard links'
+  [ -r "$file" ] && { [ -w "$file" ] || [ -O "$file" ]; } || refuse 'is closed to this account'
+  if ! error=$(LC_ALL=C ln -- "$file" "$inode" 2>&1); then
+    case $error in *ross-device*) exit 2 ;; *) refuse "cannot be linked (${error##*: })" ;; esac
+  fi
+  access=$(stat_of "$new") && cat <"$file" >"$stand_in" || exit 1
+  mode=${access%%:*} owner=${access#*:}
+  shared=$((0$mode >> 3 & 0$mode & 7))
+  give "$old_owner" "$((0$mode >> 6 & 7))$shared$shared" "$stand_in"
+  flush "$stand_in"
+  ! is_in_use "$file" "$number" || refuse 'is in use'
+  trap '' HUP INT TERM
+  mv -f -- "$stand_in" "$file" || exit 1
+  flush "${file%/*}/"
+  [ -w "$inode" ] || chmod u+w "$inode"
+  status=0
+  if ! (cat <"$new" >"$inode" && { flush "$inode" || :; }); then
+    status=1 owner=$old_owner::
+    cat <"$file" >"$inode" || exit 1
+    flush "$inode"
+  fi
+  give "${owner%:*:*}" "$mode" "$inode"
+  mv -f -- "$inode" "$file" && rm -f -- "$new" || exit 1
+  exit $status
+)
+"""
+"""Defines ``may_hide_acl MODE FILE`` and ``refill FILE NEW``, after ``STAT``, ``FLUSH``, ``ACL``.
+
+``refill`` gives ``FILE`` the content, owner and mode of ``NEW``, and removes that. Its status is 2
+if ``FILE`` is to be replaced as usual: it cannot have an ACL, or it is a mount point. It names its
+own files after ``$temporary``.
+"""
 
 
 def mode_for_other_group(mode: int) -> int:
@@ -154,6 +221,7 @@ def mode_for_other_group(mode: int) -> int:
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
 KEEP_ACCESS = (
     ACL
+    + REFILL
     + r"""
 keep_access() {
   mode=${old%%:*} owner=${old#*:} lost=
@@ -259,7 +327,12 @@ else
   keep_access "$path" "$temporary" || exit 92
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
 fi
-if ! mv -f -- "$temporary" "$path" 2>/dev/null &&
+refilled=
+if [ -n "$old" ] && [ -z "$M" ] && may_hide_acl "$mode" "$path"; then
+  refill "$path" "$temporary"
+  case $? in 0) refilled=yes lost= ;; 2) ;; *) exit 92 ;; esac
+fi
+if [ -z "$refilled" ] && ! mv -f -- "$temporary" "$path" 2>/dev/null &&
   ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
   case $error in
     *busy*)  # written in place, the file keeps its owner

@@ -45,6 +45,10 @@ trap 'rm -f -- "$copy"' EXIT
 rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
 [ -O "$copy" ] || exit 0
 old=$(stat_of "$path") M=
+if may_hide_acl "${old%%:*}" "$path"; then
+  [ -n "$sets_mode" ] || exit 0  # the write keeps the inode, and with it the owner
+  M=600
+fi
 cat <"$path" >"$copy" && keep_access "$path" "$copy" || exit
 { flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
 """
@@ -139,7 +143,8 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if not state.cannot_chmod:
             return
         path = state.real_path
-        result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}path={quote_path(path)}{_TAKE_OVER}")
+        variables = f"path={quote_path(path)} sets_mode={'' if self.mode is None else 'yes'}"
+        result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}{variables}{_TAKE_OVER}")
         expect(result, f"cannot replace {path}, which belongs to {state.owner}")
         if result.text.strip() and self.owner is None:
             ctx.warn(owner_warning(path, state.owner))

@@ -1,9 +1,12 @@
 """Replacing a file never gives anyone more access to it, whichever way it is written."""
 
+import ctypes
+import mmap
 import os
 import shutil
 import stat
 import subprocess
+from contextlib import ExitStack, contextmanager
 
 import pytest
 
@@ -12,12 +15,13 @@ from preflight.targets.local.files import write_file
 from preflight.targets.posix.files import WRITE
 from preflight.targets.transfer import Upload
 from tests.support.acl import acl_of, set_acl
-from tests.support.bare import bare_path, needs_busybox
+from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 
 pytestmark = [needs_busybox, pytest.mark.skipif(not shutil.which("setfacl"), reason="needs acl")]
 
-TOOLS = ("cp", "chgrp", "find", "stat", "xargs", "dd", "tar", "sha256sum", "date", "rmdir")
+TOOLS = ("cp", "ln", "chgrp", "find", "stat", "xargs", "dd", "tar", "sha256sum", "date", "rmdir")
 REFUSED = "exit 1"
+NO_ACL_TOOLS = {"getfacl": "exit 127", "setfacl": "exit 127"}
 
 
 async def write_by_script(bench, path):
@@ -52,15 +56,90 @@ def access(path):
 
 @WRITERS
 @pytest.mark.parametrize("acl_on", ["the file", "its folder"])
-async def test_busybox_keeps_the_acl(bench, path, monkeypatch, write, acl_on):
+@pytest.mark.parametrize("own", [{}, NO_ACL_TOOLS], ids=["with acl", "alone"])
+async def test_busybox_keeps_the_acl(bench, path, monkeypatch, write, acl_on, own):
     if acl_on == "the file":
         set_acl(path)
     else:
         subprocess.run(["setfacl", "-dm", "u:33:rwx", path.parent], check=True)
     before = access(path)
-    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS))
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=own))
     await write(bench, path)
     assert (path.read_text(), access(path)) == ("new", before)
+    assert os.listdir(path.parent) == [path.name]
+
+
+def use_busybox_alone(bench, monkeypatch, **own):
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=NO_ACL_TOOLS | own))
+
+
+@WRITERS
+@pytest.mark.parametrize("use", ["open", "mapped", "linked"])
+async def test_busybox_alone_does_not_rewrite_what_others_see(bench, path, monkeypatch, write, use):
+    acl = set_acl(path)
+    use_busybox_alone(bench, monkeypatch)
+    with ExitStack() as stack:
+        if use == "open":
+            stack.enter_context(path.open())
+        elif use == "linked":
+            os.link(path, bench.folder / "link")
+        else:
+            stack.enter_context(mapped_without_descriptor(path))
+        with pytest.raises(PreflightError, match=r"may have an ACL.*install getfacl"):
+            await write(bench, path)
+    assert (path.read_text(), access(path)) == ("old", (0o640, acl))
+    assert not any(other.is_file() for other in path.parent.glob(".*"))
+
+
+@contextmanager
+def mapped_without_descriptor(path):
+    """Hold a file as a program holds its libraries. Python's mmap would keep it open too."""
+    libc = ctypes.CDLL(None)
+    libc.mmap.restype = ctypes.c_void_p
+    size, offset = ctypes.c_size_t(1), ctypes.c_long(0)
+    with path.open() as file:
+        address = libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), offset)
+    yield
+    assert libc.munmap(ctypes.c_void_p(address), size) == 0
+
+
+@WRITERS
+async def test_busybox_alone_always_shows_whole_content(bench, path, monkeypatch, write):
+    """Each flush is a moment at which the power may fail."""
+    set_acl(path)
+    log = bench.folder / "log"
+    use_busybox_alone(bench, monkeypatch, sync=f'echo "$(cat {path}) $(stat -c %a {path})" >>{log}')
+    await write(bench, path)
+    assert set(log.read_text().splitlines()) == {"old 640", "old 600", "new 640"}
+
+
+@WRITERS
+async def test_busybox_alone_restores_the_file_on_a_full_disk(bench, path, monkeypatch, write):
+    acl = set_acl(path)
+    is_standing_in = f'[ "$(stat -c %a {path})" = 600 ]'
+    fails_once = f"{is_standing_in} && mkdir {bench.folder}/failed 2>/dev/null"
+    full = 'printf n; echo "cat: No space left on device" >&2; exit 1'
+    cat = f'if {fails_once}; then {full}; fi; exec {BUSYBOX} cat "$@"'
+    use_busybox_alone(bench, monkeypatch, cat=cat)
+    with pytest.raises(PreflightError, match="No space left"):
+        await write(bench, path)
+    assert (path.read_text(), access(path)) == ("old", (0o640, acl))
+
+
+@WRITERS
+async def test_a_file_system_without_hard_links_has_no_acls(bench, path, monkeypatch, write):
+    use_busybox_alone(bench, monkeypatch, ln='echo "ln: Operation not permitted" >&2; exit 1')
+    await write(bench, path)
+    assert (path.read_text(), access(path)) == ("new", (0o640, b""))
+
+
+@WRITERS
+async def test_busybox_alone_replaces_an_ordinary_file_in_use(bench, path, monkeypatch, write):
+    path.chmod(0o755)
+    use_busybox_alone(bench, monkeypatch)
+    with path.open() as reader:
+        await write(bench, path)
+        assert (reader.read(), path.read_text()) == ("old", "new")
 
 
 @WRITERS
@@ -74,8 +153,7 @@ async def test_an_acl_that_cannot_be_kept_stops_the_write(bench, path, monkeypat
 
 @WRITERS
 async def test_a_system_without_acl_tools_keeps_the_mode(bench, path, monkeypatch, write):
-    missing = {"getfacl": "exit 127", "setfacl": "exit 127"}
-    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=missing))
+    use_busybox_alone(bench, monkeypatch)
     await write(bench, path)
     assert (path.read_text(), access(path)) == ("new", (0o640, b""))
 

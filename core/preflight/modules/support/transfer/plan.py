@@ -20,8 +20,8 @@ from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
 from preflight.modules.support.transfer.staging import disk_bytes, staged_name
 from preflight.modules.support.transfer.tree import (
+    LEFTOVER_NAMES,
     STAGING_NAME,
-    TEMPORARY_NAME,
     Entry,
     Tree,
     parent_of,
@@ -89,7 +89,7 @@ class SyncPlan:
         if delete and candidates:
             removable = candidates & without_excluded(entries, excludes).keys()
             self._dest.expect_readable(removable)
-        leftovers = {name for name in candidates if posixpath.basename(name) == TEMPORARY_NAME}
+        leftovers = {name for name in candidates if posixpath.basename(name) in LEFTOVER_NAMES}
         self.steps.obstacles += sorted(leftovers)
         self._leftovers = leftovers
         candidates -= leftovers

@@ -34,6 +34,8 @@ from preflight.interfaces.posix import (
     FAST_SUM,
     FLUSH,
     FOLLOW,
+    REFILL,
+    STAT,
     SUM,
     mode_for_other_group,
     owner_warnings,
@@ -120,7 +122,7 @@ need xargs{SUM}{FAST_SUM}[ -n "$sum" ] || need sha256sum
 xargs -0 $sum || exit
 """
 
-_STEPS = rf"""{ACL}
+_STEPS = rf"""{STAT}{ACL}{REFILL}
 temporary=./{TEMPORARY_NAME}
 remove() {{ if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }}
 unlock() {{ [ -L "$1" ] || chmod u+w "$1" 2>/dev/null || :; }}
@@ -128,6 +130,15 @@ move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"
 # Between file systems, mv copies, so it must not write to the final name.
 move_across() {{
   move "$1" $temporary && (flush $temporary; move $temporary "$2") || {{ rm -f $temporary; false; }}
+}}
+# Move $2 over $3 with the function $1, unless that could lose an ACL.
+move_keeping_acl() {{
+  if [ -z "$sees_acls" ] && [ -f "$3" ] && [ ! -L "$3" ] &&
+    may_hide_acl "$(stat -c %a "$2")" "$3"; then
+    refill "$3" "$2"
+    case $? in 0) return ;; 2) ;; *) return 1 ;; esac
+  fi
+  "$@"
 }}
 # Create a file here, to see which group it gets, and whether it gets an ACL or a label.
 probe() {{
@@ -370,6 +381,8 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
             yield from _staged_access_commands(names[start : start + _MAX_ARGUMENTS], steps)
     for name, part in steps.moves.items():
         move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
+        if _may_have_acl_mask(steps.access.get(name, Access())):
+            move = f"move_keeping_acl {move}"
         yield from in_folder(f'{move} "$staging"/{part}', name)
     for name, access in steps.access.items():
         if name not in steps.moves:
@@ -383,6 +396,12 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         yield from in_folder("remove", name)
     if not steps.keep_staging:
         yield from in_folder("rm -rf", STAGING_NAME)
+
+
+def _may_have_acl_mask(access: Access) -> bool:
+    """Return whether a file keeps group bits that grant more than others have."""
+    mode = access.mode or 0
+    return access.keeps_acl and bool((mode >> 3) & ~mode & 0o7)
 
 
 def _staged_access_commands(names: Sequence[str], steps: Commit) -> Iterator[str]:

@@ -24,6 +24,9 @@ STAGING_NAME = ".preflight-partial"
 TEMPORARY_NAME = ".preflight-moved"
 """A file that exists for a moment beside the files that are moved into place."""
 
+LEFTOVER_NAMES = (TEMPORARY_NAME, f"{TEMPORARY_NAME}1.tmp", f"{TEMPORARY_NAME}2.tmp")
+"""What an interrupted move can leave behind, including the files of ``REFILL``."""
+
 MAX_DEPTH = 200
 """The most parts that a name in a source or an archive may have."""
 
