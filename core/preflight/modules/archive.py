@@ -166,7 +166,7 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     owner: Account | None = None
     """POSIX only: the owner of the entries, including links."""
     group: Account | None = None
-    """POSIX only: their group."""
+    """POSIX only: the group of the entries."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):

@@ -3,6 +3,8 @@ r"""Writes, copies or removes a file.
 ```yaml
 - name: Player settings
   file: {dest: /etc/player.conf, content: "volume=80\n", mode: "0644"}
+- name: Logo
+  file: {dest: /srv/kiosk/logo.png, src: logo.png}
 ```
 
 The content comes from one of `content`, `content_template`, `src` and `remote_src`. Without any of

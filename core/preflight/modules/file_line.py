@@ -24,7 +24,8 @@ If several lines match, the last is replaced. You get a warning if another match
 a comment. Set `match` to choose for yourself. If no line matches `like`, a match that is commented
 out with `#` or `;` is replaced.
 
-If your `line` does not match its own pattern, all matches are replaced, except comments.
+If your `line` does not match the pattern itself, every match is replaced, except for comments.
+Otherwise each run would replace one more line.
 
 With `after` or `before`, a match near that line is preferred. "Near" means above `before`, or from
 `after` to the next line with the same first word, such as `interface`. A match elsewhere is still
@@ -33,8 +34,8 @@ edited or removed, with a warning.
 ## Sections
 
 A heading in `after`, such as `[all]`, limits the edit to that section. A comment may follow the
-heading in the file. An exact name wins over a pattern, and `[Seat:*]` never stands for another
-seat.
+heading in the file. If a section has exactly the name in `after` or `before`, that name is not read
+as a pattern. LightDM's `[Seat:*]` is never a pattern.
 
 In sshd's configuration, a match above the first `Match` block is preferred, unless you indent
 `line` or set `after` or `match`. If the line ends up inside a block, you get a warning.
@@ -175,18 +176,18 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     path: Path_
     """The file. It is created if it is missing, except by `replace`."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the block, or every line that equals `line` or matches the pattern. Only a
-    [section](#sections) in `after` limits that."""
+    """`absent` removes the block, or every line that equals `line` or matches the pattern. To limit
+    that, name a [section](#sections) in `after`."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
     """A pattern for the line to replace. `*` matches any text, and a space matches any spaces and
     tabs."""
     after: _Pattern | None = None
-    """A pattern. A new line or block goes after its last match, and the task fails if there is
-    none."""
+    """A pattern, written as for `like`. A new line or block is inserted after its last match.
+    Without a match, inserting fails."""
     before: _Pattern | None = None
-    """Like `after`, but inserts before the match."""
+    """Use this instead of `after` to insert before the match."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
     """A Python regular expression to search for in each line, instead of `like`."""
     replace: Scalar | None = None
@@ -196,7 +197,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     marker: _Pattern | None = None
     """The marker of the block. The default is `# {mark} PREFLIGHT BLOCK`."""
     match: Literal["first", "last", "all"] | None = None
-    """Which matching lines are replaced. `first` also applies to `after` and `before`."""
+    """Which matching lines are replaced. The default is the last. `first` also applies to `after`
+    and `before`."""
     validate: list[str] | None = None
     """A command that must [accept the new content](file.md#validating-new-content) first."""
     show_diff: bool | None = None

@@ -8,6 +8,14 @@
 `restarted` and `reloaded` act on every run, so give such a task an
 [`on_change`](../playbooks.md#run-a-task-only-after-a-change). Both also start a stopped service.
 
+```yaml
+- name: Player settings
+  file: {dest: /etc/player.conf, content: "volume=80"}
+- name: Restart the player
+  on_change: [Player settings]
+  service: {name: player, state: restarted}
+```
+
 ## On Linux
 
 A service that the task starts must still be running one second later. Otherwise the task fails and

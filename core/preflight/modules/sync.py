@@ -90,7 +90,7 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None
-    """POSIX only: their group."""
+    """POSIX only: the group of the same files and folders."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):

@@ -12,8 +12,8 @@ r"""Runs a program at a set time, at sign-in, or when Windows starts.
     run_as: SYSTEM
 ```
 
-The scheduled task has one trigger and one program. It runs at normal priority and without a time
-limit, whatever the state of the battery or network, and whether or not the machine is idle.
+The scheduled task has one trigger and one program. It runs at normal priority and has no time
+limit. It does not wait for mains power, a network or an idle machine.
 
 ## Choose the account
 
@@ -40,9 +40,9 @@ it starts. [Update the films](../../guides/update-films.md#on-windows) has a com
 
 ## Existing tasks
 
-An existing task is corrected to match the description above, and loses any additional triggers and
-actions. Its account, repetition and restart settings change only if you set them. Its other
-settings stay.
+An existing task gets the same priority, time limit and conditions as a new one. It loses any
+additional triggers and actions. Its account, repetition and restart settings change only if you set
+them. Its other settings stay.
 
 To change a task that has a stored password, you must set `run_as`. That discards the password.
 """
@@ -106,7 +106,8 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     trigger: Literal["startup", "onlogon", "daily", "weekly", "once"] = "startup"
     """When it runs."""
     start_at: str | None = None
-    """The time of day, by default `03:00`. `once` needs a date too, as in `2030-05-01 03:00`."""
+    """The time for `daily` and `weekly`, by default `03:00`. `once` needs a date and a time, as in
+    `2030-05-01 03:00`."""
     delay: str | int | None = None
     """How long to wait after `startup` or `onlogon`, such as `30s`, `PT30S` or `30`."""
     days: list[Weekday] = []
