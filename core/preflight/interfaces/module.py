@@ -21,6 +21,7 @@ from preflight.events import (
     TargetOpCancelled,
     TransferProgress,
 )
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -84,8 +85,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     replaced or deleted, by path. ``collateral`` names what is removed although the task does not
     ask for it, such as a conflicting package.
 
-    ``adds_only`` is a file name, set if the check found it missing in an existing folder, and apply
-    does nothing but create it. Such a change cannot affect such a check of another name.
+    ``footprint`` covers all that the apply changes and all that can outdate the check, under any
+    name that links may give it. A prefetched check outlasts the changes that do not overlap it.
     """
 
     needs_change: bool
@@ -94,7 +95,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     resources: Sequence[Resource] = ()
     state: object = None
     reusable: bool = False
-    adds_only: str = ""
+    footprint: Touch = CHANGES_ANYTHING
     redacted: list[Change] | None = None
     implied: list[Change] = []
     essential: list[Change] | None = None
@@ -165,7 +166,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     folder: Path  # contains the file that defines the task
     more_folders: Sequence[Path] = ()  # also searched for source files
     dry_run: bool = False
-    pending_paths: Collection[str] = ()  # paths that earlier tasks of a dry run would change
+    unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
     render: Callable[[str], str] | None = None  # renders a template with the task's variables
     become: Become | None = None
     machine: str = ""  # equal for all targets on one machine

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import unicodedata
 
 Resource = tuple[str, ...]
 """A kind followed by a hierarchical name, such as ``("service", "cron")``.
@@ -24,3 +25,11 @@ def normal_path(path: str, *, windows: bool = False) -> str:
 def path_resource(path: str, *, windows: bool = False) -> Resource:
     """Return the resource for a file or directory."""
     return ("path", *filter(None, normal_path(path, windows=windows).split("/")))
+
+
+def name_resource(name: str) -> Resource:
+    """Return the resource for a file name in whichever folder, so that no link can disguise it.
+
+    The names that macOS or FAT treat as equal are one resource.
+    """
+    return ("name", unicodedata.normalize("NFKD", name).casefold().rstrip(". "))

@@ -153,7 +153,8 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         expect_writable(path, state)
         changes = [Change(path=path, after="a directory"), *params.permissions.diff(path, state)]
         message = f"{path} would be created"
-        return Diff(changes=changes, message=message, reusable=True, adds_only=state.new_name)
+        footprint = state.footprint_of_creation
+        return Diff(changes=changes, message=message, reusable=True, footprint=footprint)
 
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext

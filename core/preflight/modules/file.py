@@ -44,7 +44,7 @@ import msgspec
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import Args, FileContent, FileForecast, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
@@ -222,12 +222,13 @@ class FileModule(StateModule[DesiredFile, PathState]):
         # A file that has appeared since the check may have to keep its content.
         reusable = file.content is not None and not file.params.create_only
         is_plain = reusable and not (file.params.validate or (file.content or EMPTY).is_staged)
+        only_creates = is_plain and not has_leftover(state)
         return Diff(
             changes=[Change(path=path, before=_display_existing(state), after=after), *changes],
             steps={"write": True},
             message=f"{path} would be {'created' if missing else 'changed'}",
             reusable=reusable,
-            adds_only=state.new_name if is_plain and not has_leftover(state) else "",
+            footprint=state.footprint_of_creation if only_creates else CHANGES_ANYTHING,
         )
 
     def warnings(
@@ -244,7 +245,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return [f'{problem}: set mode: "0600", or "0644" if that is intended']
         sets_only_permissions = file.content is None and (file.permissions or file.params.access)
         # An earlier task of a dry run may create the file.
-        if sets_only_permissions and not (file.params.create_only or ctx.pending_paths):
+        if sets_only_permissions and not (file.params.create_only or ctx.unapplied):
             fix = "check the path, or set create_only: true if that is intended"
             return [f"{file.path} does not exist, so an empty file is created: {fix}"]
         return []

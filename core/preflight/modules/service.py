@@ -340,7 +340,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         unit = await super().inspect(params, ctx)
 
         def is_pending(names: frozenset[str]) -> bool:
-            return any(configures(path, names, unit.directories) for path in ctx.pending_paths)
+            return any(configures(change.path, names, unit.directories) for change in ctx.unapplied)
 
         return msgspec.structs.replace(
             unit,

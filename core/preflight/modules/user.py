@@ -227,7 +227,7 @@ class UserModule(StateModule[UserParams, Account]):
         missing = re.findall(r"^nogroup=(.*)", result.text, re.MULTILINE)
         missing = [group for group in missing if account.exists or group != params.name]
         # In a dry run, an earlier task might have created the groups.
-        if missing and params.ensure == "present" and not ctx.pending_paths:
+        if missing and params.ensure == "present" and not ctx.unapplied:
             message = f"cannot add {params.name} to {', '.join(missing)}"
             raise ModuleError(f"{message}: no such group; create it first with a group task")
         return msgspec.structs.replace(account, shell_missing="noshell" in fields(result.text))
@@ -241,7 +241,7 @@ class UserModule(StateModule[UserParams, Account]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
             found.append(f"{problem}: use password for plain text")
         is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
-        if account.shell_missing and not (is_barrier or ctx.pending_paths):
+        if account.shell_missing and not (is_barrier or ctx.unapplied):
             found.append(f"{params.name} cannot log in until the shell {params.shell} is installed")
         if account.password == "unknown":
             problem = f"the password of {params.name} cannot be compared, so every apply sets it"

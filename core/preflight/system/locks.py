@@ -14,12 +14,25 @@ from contextlib import contextmanager
 from pathlib import Path
 
 if sys.platform == "win32":
+    import ctypes
     import msvcrt
     import time
+    from ctypes import wintypes
 
     from preflight.system.paths import private_sidecar
 
     _POLL_S = 0.02
+    _FAIL_IMMEDIATELY = 0x1
+    _kernel = ctypes.WinDLL("kernel32")
+
+    class _Overlapped(ctypes.Structure):
+        _fields_ = (
+            ("internal", ctypes.c_size_t),
+            ("internal_high", ctypes.c_size_t),
+            ("offset", wintypes.DWORD),
+            ("offset_high", wintypes.DWORD),
+            ("event", wintypes.HANDLE),
+        )
 
     @contextmanager
     def file_lock(path: Path) -> Generator[None]:
@@ -42,8 +55,10 @@ if sys.platform == "win32":
             os.close(fd)
         return locked
 
-    def try_lock_byte(fd: int, offset: int) -> bool:
-        """Lock one byte of an open file. Return False if another process has locked it."""
+    def try_lock_byte(fd: int, offset: int, *, shared: bool = False) -> bool:
+        """Lock one byte of an open file. Return False if another process's lock excludes that."""
+        if shared:
+            return _try_share_byte(fd, offset)
         os.lseek(fd, offset, os.SEEK_SET)
         try:
             msvcrt.locking(fd, msvcrt.LK_NBLCK, 1)
@@ -55,6 +70,12 @@ if sys.platform == "win32":
         """Release a lock taken by :func:`try_lock_byte`."""
         os.lseek(fd, offset, os.SEEK_SET)
         msvcrt.locking(fd, msvcrt.LK_UNLCK, 1)
+
+    def _try_share_byte(fd: int, offset: int) -> bool:
+        """Call ``LockFileEx``, since the C runtime has only exclusive locks."""
+        handle = wintypes.HANDLE(msvcrt.get_osfhandle(fd))
+        start = ctypes.byref(_Overlapped(offset=offset))
+        return bool(_kernel.LockFileEx(handle, _FAIL_IMMEDIATELY, 0, 1, 0, start))
 
 else:
     import fcntl
@@ -79,10 +100,11 @@ else:
             return False
         return True
 
-    def try_lock_byte(fd: int, offset: int) -> bool:
-        """Lock one byte of an open file. Return False if another process has locked it."""
+    def try_lock_byte(fd: int, offset: int, *, shared: bool = False) -> bool:
+        """Lock one byte of an open file. Return False if another process's lock excludes that."""
+        mode = fcntl.LOCK_SH if shared else fcntl.LOCK_EX
         try:
-            fcntl.lockf(fd, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, offset)
+            fcntl.lockf(fd, mode | fcntl.LOCK_NB, 1, offset)
         except (BlockingIOError, PermissionError):
             return False
         return True

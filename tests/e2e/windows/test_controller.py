@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.support.lock_probe import LOCKS_BETWEEN_PROCESSES
 from tests.support.waiting import wait_until
 from tests.support.windows.machine import count_sleeping
 from tests.support.windows.targets import write_project
@@ -219,6 +220,10 @@ def test_contended_lock_is_refused(wine):
         "print([lock_until_exit(pathlib.Path('C:/locked')) for _ in range(2)])"
     )
     assert wine.python("-c", script).stdout.strip() == "[True, False]"
+
+
+def test_resource_locks_of_two_processes_exclude_only_overlapping_changes(wine):
+    assert wine.python("-c", LOCKS_BETWEEN_PROCESSES).stdout.strip() == "as expected"
 
 
 PRIVATE_DIRECTORIES = r"""

@@ -11,6 +11,7 @@ import msgspec
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change, Stream
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -49,7 +50,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
     steps: Mapping[str, object] = {}
     message: str = ""
     reusable: bool = False
-    adds_only: str = ""  # see CheckResult
+    footprint: Touch = CHANGES_ANYTHING  # see CheckResult
     needs_reboot: bool = False
 
 
@@ -155,7 +156,7 @@ class StateModule(ABC, Generic[P, S]):
             resources=self.resources(params, state),
             state=state,
             reusable=diff.reusable,
-            adds_only=diff.adds_only,
+            footprint=diff.footprint,
             needs_restart=diff.needs_reboot or None,
         )
 

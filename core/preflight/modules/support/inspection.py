@@ -9,9 +9,10 @@ from collections.abc import Iterator
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM
-from preflight.interfaces.resources import Resource, path_resource
+from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.redaction import is_private_mode
@@ -177,9 +178,11 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
         return self.kind != "missing" or self.link
 
     @property
-    def new_name(self) -> str:
-        """The name that creating the path would add to an existing folder, or else ``""``."""
-        return "" if self.exists or self.missing_parents else self.real_path.rpartition("/")[2]
+    def footprint_of_creation(self) -> Touch:
+        """What creating the path changes: just one name, if it is new and its folder exists."""
+        if self.exists or self.missing_parents:
+            return CHANGES_ANYTHING
+        return Touch("writes", name_resource(self.real_path.rpartition("/")[2]))
 
 
 def path_script(
@@ -208,7 +211,7 @@ def path_script(
         lines.append(f'set -- {shlex.join(known)}\nif [ -f "$p" ]; then{_KNOWN_HASH}fi')
     if staging_folders:
         lines.append(_STAGING_FOLDERS)
-    if ctx.pending_paths:  # an earlier task of this dry run may grant the missing access
+    if ctx.unapplied:  # an earlier task of this dry run may grant the missing access
         lines.append("add assume_access=yes")
     lines.append(_KIND)
     if sha256:

@@ -102,7 +102,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
 
     def guard_script(self, ctx: TaskContext) -> str:
         """Return a script that checks that the owner and group exist, and that chown is allowed."""
-        if ctx.pending_paths:  # an earlier task of this dry run may create them
+        if ctx.unapplied:  # an earlier task of this dry run may create them
             return ""
         lookups = (("user", self.owner, "id", "-u --"), ("group", self.group, "getent", "group"))
         lines: list[str] = []

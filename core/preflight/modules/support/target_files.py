@@ -84,7 +84,7 @@ async def inspect_path(
 
 async def remote_content(path: str, ctx: TaskContext) -> Content:
     """Hash the file on the target that a ``remote_src`` param names."""
-    if path in ctx.pending_paths:
+    if any(change.path == path for change in ctx.unapplied):
         raise ModuleError(f"an earlier task writes {path}")
     state = await inspect_path(path, ctx, sha256="unknown")
     if state.kind == "missing" and not state.unreadable:

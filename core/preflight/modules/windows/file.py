@@ -53,7 +53,7 @@ class WindowsFile(FileModule):
         warnings = list(super().warnings(file, state, diff, ctx))
         is_exposed = not (state.private or file.params.only_access)
         # An earlier task of a dry run may restrict the folder.
-        if diff.steps.get("write") and ctx.used_secrets and is_exposed and not ctx.pending_paths:
+        if diff.steps.get("write") and ctx.used_secrets and is_exposed and not ctx.unapplied:
             problem = f"{file.path} gets a secret, but every account can read it"
             warnings.append(f"{problem}: set access and only_access on its folder")
         return warnings

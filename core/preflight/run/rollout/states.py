@@ -63,13 +63,13 @@ class TargetEvent(Enum):
     HOLD = auto()
     BEGIN = auto()
     END_HEALTHY = auto()
-    END_CURED = auto()
+    END_CURED = auto()  # healthy after its tasks, but not before them
     END_UNHEALTHY_AS_BEFORE = auto()
     END_UNCHANGED = auto()
     SOAK_PASSED = auto()
-    RELAPSE = auto()
-    DOUBT = auto()
-    ACCEPT = auto()
+    RELAPSE = auto()  # a cured target is unhealthy again
+    DOUBT = auto()  # a check could not tell whether it is healthy
+    ACCEPT = auto()  # the operator vouches for it nevertheless
     FAIL = auto()
 
 

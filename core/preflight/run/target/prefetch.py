@@ -1,19 +1,19 @@
 """Run the checks of upcoming tasks in the same round trip as the current one.
 
 A satisfied target then costs a few round trips instead of one per task. Only batchable checks are
-prefetched, and their results are discarded after any change, failure or barrier. The exception
-is a series of new files and folders; see :attr:`CheckResult.adds_only`.
+prefetched. A result is discarded after a failure, a barrier, or a change that overlaps its
+:attr:`CheckResult.footprint`. In practice, only a series of new files and folders is kept.
 """
 
 from __future__ import annotations
 
-import unicodedata
 from collections.abc import Iterator
 from functools import partial
 
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
+from preflight.interfaces.effects import CHANGES_ANYTHING, overlaps
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -36,7 +36,7 @@ class CheckPrefetcher:
         self._batch_size = MAX_BATCH
         self._max_batch_size = MAX_BATCH
         self._used = 0  # results of the last batch
-        self._added: tuple[int, str] | None = None  # the last task checked, if it only adds a name
+        self._last_checked = 0, CHANGES_ANYTHING  # a task's index and footprint
 
     def take_inputs(self, index: int) -> TaskInputs | None:
         """Hand over the inputs of a task, if they have been resolved for a prefetched check."""
@@ -44,28 +44,27 @@ class CheckPrefetcher:
 
     def invalidate(self, changed_index: int | None = None) -> None:
         """Discard the results that may be stale; pass a task's index if it applied its change."""
-        if self._added is None or self._added[0] != changed_index:
-            self._prefetched.clear()
-            self._batch_size = 0
-            return
-        added = _folded(self._added[1])
+        last_index, footprint = self._last_checked
+        change = footprint if last_index == changed_index else CHANGES_ANYTHING
         self._prefetched = {
             index: result
             for index, result in self._prefetched.items()
-            if result.adds_only and _folded(result.adds_only) != added
+            if not overlaps(change, result.footprint)
         }
-        self._batch_size = min(self._max_batch_size, self._used * 4 + _MIN_BATCH)
+        if change == CHANGES_ANYTHING:
+            self._batch_size = 0
+        else:
+            self._batch_size = min(self._max_batch_size, self._used * 4 + _MIN_BATCH)
 
     async def check(self, index: int, prepared: PreparedCheck) -> CheckResult:
         """Return the check result of the task at ``index``, or raise its error."""
-        self._added = None
+        self._last_checked = index, CHANGES_ANYTHING  # in case the check fails
         result = self._prefetched.pop(index, None)
         if result is not None and not prepared.ctx.after_failure:
             self._used += 1
         else:
             result = await self._check_with_upcoming(index, prepared)
-        if result.adds_only:
-            self._added = index, result.adds_only
+        self._last_checked = index, result.footprint
         return result
 
     async def _check_with_upcoming(self, index: int, prepared: PreparedCheck) -> CheckResult:
@@ -122,7 +121,7 @@ class CheckPrefetcher:
                 spec,
                 position,
                 inputs=self._resolved[position],
-                pending_paths=ctx.pending_paths,
+                unapplied=ctx.unapplied,
             )
             try:
                 prepared = task_run.prepare_check(ctx.scope)
@@ -138,8 +137,3 @@ class CheckPrefetcher:
         is_plain = spec.for_each is None and spec.timeout is None
         must_wait = spec.barrier or spec.throttle or spec.reads
         return is_plain and not must_wait and can_batch(spec, self._context)
-
-
-def _folded(name: str) -> str:
-    """Return one spelling for the names that macOS or FAT treat as equal."""
-    return unicodedata.normalize("NFKD", name).casefold().rstrip(". ")

@@ -11,6 +11,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from preflight.interfaces.effects import Touch
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Fingerprint
 from preflight.project.playbook.model import TaskSpec
@@ -54,7 +55,7 @@ async def rehearse(
         results=dict(context.results),
     )
     prefetcher = CheckPrefetcher(context, plan)
-    pending_paths: set[str] = set()
+    unapplied: set[Touch] = set()
     for index, spec in enumerate(plan.tasks[: needed[-1] + 1]):
         task_run = TaskRun(
             await claim_triggers(spec, context),
@@ -62,7 +63,7 @@ async def rehearse(
             index,
             inputs=prefetcher.take_inputs(index),
             check=partial(prefetcher.check, index),
-            pending_paths=pending_paths,
+            unapplied=unapplied,
             earlier=unfinished.get(spec.key),
             target_review=target_review,
         )
@@ -77,4 +78,4 @@ async def rehearse(
             )
         if spec.register:
             context.results[spec.key] = task_run.result(status)
-        pending_paths.update(task_run.report.affected_paths)
+        unapplied.update(task_run.report.unapplied)

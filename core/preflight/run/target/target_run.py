@@ -28,6 +28,7 @@ from preflight.events import (
     TargetUnreachableEvent,
     Violation,
 )
+from preflight.interfaces.effects import Touch
 from preflight.interfaces.target import Target, WarningNotice
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
@@ -343,7 +344,7 @@ class TargetRun:
         self, target_context: TargetContext, slot: Slot, barriers: BarrierGroup
     ) -> None:
         """Run the tasks in order, overlapping those marked as background."""
-        pending_paths: set[str] = set()
+        unapplied: set[Touch] = set()
         prefetcher = CheckPrefetcher(target_context, self._plan)
         target_context.results.update(absent_results(self._plan.tasks, self._plan.earlier_statuses))
         unfinished = await self._unfinished_tasks(target_context)
@@ -360,7 +361,7 @@ class TargetRun:
                 index,
                 inputs=prefetcher.take_inputs(index),
                 check=check,
-                pending_paths=pending_paths,
+                unapplied=unapplied,
                 earlier=unfinished.get(spec.key),
                 target_review=target_review,
             )
@@ -389,7 +390,7 @@ class TargetRun:
             may_have_changed = task_run.report.has_changed or status not in ("ok", "skipped")
             if may_have_changed and not target_context.dry_run:
                 prefetcher.invalidate(index if status == "changed" else None)
-            pending_paths.update(task_run.report.affected_paths)
+            unapplied.update(task_run.report.unapplied)
             self._outcomes.record(
                 spec.key,
                 status,

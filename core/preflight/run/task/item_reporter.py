@@ -9,7 +9,7 @@ from preflight.errors import PreflightError, Reason
 from preflight.events import Status
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.run.inputs.task_items import TaskItems
-from preflight.run.task.dry_run import changed_paths
+from preflight.run.task.dry_run import touches_of
 from preflight.run.task.task_report import TaskReport
 
 
@@ -80,7 +80,7 @@ class SingleReporter:
         self._note_check(result)
         if result.needs_change:
             self._status, self._message = "changed", result.message or "would change"
-            self._report.affected_paths |= changed_paths(result.changes)
+            self._report.unapplied |= touches_of(result.changes)
 
     def due(self, result: ItemResult) -> None:
         self._note_check(result)

@@ -1,4 +1,9 @@
-"""Locks that keep two tasks from changing one resource of one machine at the same time.
+"""Locks that keep two tasks from making overlapping changes to one machine at the same time.
+
+Two changes overlap if the resource of one is, or contains, that of the other. So a task locks each
+of its resources exclusively, and takes a shared lock on everything that contains them: two files
+share their folder, and a change of the folder waits for both. A task gets all of its locks or none,
+and holds none while it waits, so there is no deadlock.
 
 Each lock is one byte of a per-user file on the controller. It therefore costs no round trip,
 covers worker processes and other runs, and is released by the system if its holder is killed.
@@ -9,11 +14,14 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
+import threading
 import zlib
-from collections.abc import AsyncGenerator, Callable, Iterable
-from contextlib import ExitStack, asynccontextmanager
+from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from contextlib import asynccontextmanager
 from functools import cache
+from typing import NamedTuple
 
+from preflight.interfaces.effects import containers
 from preflight.interfaces.resources import COMMAND, Resource
 from preflight.interfaces.target import Target
 from preflight.system.locks import try_lock_byte, unlock_byte
@@ -23,8 +31,15 @@ _POLL_S = 0.01
 _POLLS_BEFORE_NOTICE = 300
 _LOOPBACK = ("", "localhost", "127.0.0.1", "::1")
 
+
+class _Lock(NamedTuple):
+    offset: int
+    is_shared: bool
+
+
 # Byte-range locks do not exclude tasks of the same process, so those are tracked here.
-_holders: dict[int, object] = {}
+_held: dict[int, list[_Lock]] = {}
+_held_mutex = threading.Lock()  # the workers of a cluster may be threads
 
 
 def machine_id(target: Target, address: str) -> str:
@@ -37,35 +52,59 @@ def machine_id(target: Target, address: str) -> str:
 async def lock_resources(
     machine: str, resources: Iterable[Resource], notify: Callable[[str], None]
 ) -> AsyncGenerator[bool]:
-    """Hold the locks of ``resources``, and yield whether another task held one of them."""
-    keys = (ascii((machine, resource)) for resource in resources if resource[0] != COMMAND)
+    """Hold the locks of ``resources``, and yield whether an overlapping change had to end first."""
+    locks = _locks_for(machine, [resource for resource in resources if resource[0] != COMMAND])
     polls = 0
-    with ExitStack() as held:
-        # A fixed order prevents deadlock. A hash collision only causes a needless wait.
-        for offset in sorted({zlib.crc32(key.encode()) >> 1 for key in keys}):
-            while not _try_acquire(offset):
-                polls += 1
-                if polls == _POLLS_BEFORE_NOTICE:
-                    notify("waiting for another task that is changing the same resource")
-                await asyncio.sleep(_POLL_S)
-            held.callback(_release, offset)
+    while not _try_acquire_all(locks):
+        polls += 1
+        if polls == _POLLS_BEFORE_NOTICE:
+            notify("waiting for another task that is changing the same resource")
+        await asyncio.sleep(_POLL_S)
+    try:
         yield polls > 0
+    finally:
+        with _held_mutex:
+            _release(locks)
 
 
-def _try_acquire(offset: int) -> bool:
-    token, fd = object(), _lock_file()
-    if _holders.setdefault(offset, token) is not token:
-        return False
-    if fd is None or try_lock_byte(fd, offset):
-        return True
-    del _holders[offset]
-    return False
+def _locks_for(machine: str, resources: Sequence[Resource]) -> list[_Lock]:
+    """Return the locks in a fixed order, so that of two processes that try at once, one wins."""
+
+    def offset_of(resource: Resource) -> int:  # a collision only causes a needless wait
+        return zlib.crc32(ascii((machine, resource)).encode()) >> 1
+
+    exclusive = {offset_of(resource) for resource in resources}
+    shared = {offset_of(outer) for resource in resources for outer in containers(resource)}
+    return [_Lock(offset, offset not in exclusive) for offset in sorted(exclusive | shared)]
 
 
-def _release(offset: int) -> None:
-    if (fd := _lock_file()) is not None:
-        unlock_byte(fd, offset)
-    del _holders[offset]
+def _try_acquire_all(locks: Sequence[_Lock]) -> bool:
+    with _held_mutex:
+        for count, lock in enumerate(locks):
+            if not _try_acquire(lock):
+                _release(locks[:count])
+                return False
+    return True
+
+
+def _try_acquire(lock: _Lock) -> bool:
+    if holders := _held.get(lock.offset):
+        is_free = lock.is_shared and holders[0].is_shared
+    else:
+        fd = _lock_file()
+        is_free = fd is None or try_lock_byte(fd, lock.offset, shared=lock.is_shared)
+    if is_free:
+        _held.setdefault(lock.offset, []).append(lock)
+    return is_free
+
+
+def _release(locks: Sequence[_Lock]) -> None:
+    for lock in locks:
+        _held[lock.offset].pop()
+        if not _held[lock.offset]:
+            del _held[lock.offset]
+            if (fd := _lock_file()) is not None:
+                unlock_byte(fd, lock.offset)
 
 
 @cache

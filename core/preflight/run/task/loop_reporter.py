@@ -11,11 +11,12 @@ from typing import Literal
 from preflight.errors import PreflightError, Reason
 from preflight.events import Change, ItemFinished, Status, TaskProgress, status_word
 from preflight.events.escaping import escape_controls
+from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.module import ItemResult, TaskContext, VerificationError
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.refusal import ReviewError
-from preflight.run.task.dry_run import changed_paths, classify_failure
+from preflight.run.task.dry_run import classify_failure, touches_of
 from preflight.run.task.task_report import TaskReport
 
 _MAX_PLANNED_CHARS = 8 * 1024 * 1024  # limit on the diffs kept between check and apply
@@ -61,7 +62,7 @@ class LoopReporter:
         if result.failure is not None:
             self._fail(index, result.failure, provisional=result.provisional)
         elif result.needs_change:
-            self._report.affected_paths |= changed_paths(changes)
+            self._report.unapplied |= touches_of(changes)
             self._finish_item(index, "changed", message=result.message, changes=changes)
         else:
             caveat = ", unless an earlier item changes that" if result.provisional else ""
@@ -144,12 +145,12 @@ class LoopReporter:
             self._finish_item(index, "skipped", reason=exc.reason)
             return
         changes = exc.changes if isinstance(exc, VerificationError) else []
-        pending_paths = self._ctx.pending_paths
+        unapplied = self._ctx.unapplied
         if provisional:
-            pending_paths = {*pending_paths, *self._report.affected_paths}
-        status, exc = classify_failure(exc, self._spec, pending_paths=pending_paths)
+            unapplied = {*unapplied, *self._report.unapplied}
+        status, exc = classify_failure(exc, self._spec, unapplied=unapplied)
         if exc.reason is Reason.UNKNOWN_VALUE:
-            self._report.affected_paths |= changed_paths([])
+            self._report.unapplied.add(CHANGES_ANYTHING)
         if self._first_failure is None:
             self._first_failure = index, exc
         self._finish_item(index, status, reason=exc.reason, error=exc.message, changes=changes)

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 from preflight.errors import PreflightError, Reason
 from preflight.events import Basis, Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
+from preflight.interfaces.effects import Touch
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
@@ -23,7 +24,7 @@ class TaskReport:
 
     :attr:`changes` is the diff to show.
     :attr:`has_changed` is true if the target was, may have been, or would be changed. In a dry run,
-    :attr:`affected_paths` holds the paths that it would change. :attr:`refusal_reason` is set if a
+    :attr:`unapplied` holds what it would change. :attr:`refusal_reason` is set if a
     review has blocked the change.
     """
 
@@ -51,7 +52,7 @@ class TaskReport:
         self.changes: list[Change] = []
         self.has_changed = False
         self.needs_restart: bool | None = None
-        self.affected_paths: set[str] = set()
+        self.unapplied: set[Touch] = set()
         self.refusal_reason: Reason | None = None
         self.never_started: set[int] = set()
         """The indexes of the items whose command could not be started."""

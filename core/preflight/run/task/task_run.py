@@ -22,6 +22,7 @@ from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
 from preflight.events import Status
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -44,7 +45,7 @@ from preflight.run.review.target_review import TargetReview
 from preflight.run.review.task_review import TaskReview
 from preflight.run.state.model import PartialApply
 from preflight.run.task.check_batching import Check, CheckedThrough, PreparedCheck, can_batch
-from preflight.run.task.dry_run import changed_paths, classify_failure
+from preflight.run.task.dry_run import classify_failure
 from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
@@ -68,7 +69,7 @@ class TaskRun:
     """One execution of a task.
 
     ``inputs`` is given if the task has been resolved already, and ``check`` if its check may be
-    prefetched. In a dry run, ``pending_paths`` holds the paths that earlier tasks would change.
+    prefetched. In a dry run, ``unapplied`` holds what earlier tasks would change.
     ``earlier`` is set if an earlier run left the task half applied. ``target_review`` is shared
     by the tasks of a plan.
     """
@@ -81,7 +82,7 @@ class TaskRun:
         *,
         inputs: TaskInputs | None = None,
         check: Check | None = None,
-        pending_paths: Collection[str] = (),
+        unapplied: Collection[Touch] = (),
         earlier: PartialApply | None = None,
         target_review: TargetReview | None = None,
     ) -> None:
@@ -90,7 +91,7 @@ class TaskRun:
         self._path = f"{context.target.name}/{spec.key}"
         self._inputs = inputs or resolve_task(context, spec)
         self._check = check
-        self._pending_paths = pending_paths
+        self._unapplied = unapplied
         self._review = TaskReview(context, self._inputs, target_review or TargetReview())
         self._results = TaskResults(self._inputs, dry_run=context.dry_run)
         self.report = TaskReport(context, self._inputs, index, self._review, self._results)
@@ -148,7 +149,7 @@ class TaskRun:
     def result(self, status: Status) -> Result:
         """Return the value that the finished task registers."""
         items = self._reporter.statuses if self._reporter else ()
-        after_pending = bool(self._pending_paths or self.report.affected_paths)
+        after_pending = bool(self._unapplied or self.report.unapplied)
         return self._results.build(status, items, after_pending=after_pending)
 
     def skip(self, reason: Reason, message: str = "") -> Status:
@@ -246,7 +247,7 @@ class TaskRun:
             folder=folders[0],
             more_folders=folders[1:],
             dry_run=context.dry_run,
-            pending_paths=self._pending_paths,
+            unapplied=self._unapplied,
             render=None if items.is_loop else items.renderer_for_module(0),
             item_output=self.report.output.for_item,
             become=self._become(),
@@ -330,7 +331,7 @@ class TaskRun:
         _log.debug("%s failed", self._path, exc_info=exc)
         report = self.report
         if exc.reason is Reason.UNKNOWN_VALUE:
-            report.affected_paths = changed_paths([])
+            report.unapplied = {CHANGES_ANYTHING}
         if isinstance(exc, VerificationError):
             report.changes = exc.changes
         if self._reporter is not None:
@@ -338,7 +339,7 @@ class TaskRun:
         status, exc = classify_failure(
             exc,
             self._spec,
-            pending_paths=self._pending_paths,
+            unapplied=self._unapplied,
             awaits_results=self._review.awaits_results,
         )
         return report.finished(status, reason=exc.reason, error=report.describe(exc))

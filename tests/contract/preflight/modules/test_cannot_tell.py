@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import NotStartedError, PreflightError
+from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.target import Become
 from tests.support.stub_programs import write_program
 
@@ -45,10 +46,10 @@ def folder(bench):
 
 
 @needs_sudo
-@pytest.mark.parametrize("pending_paths", [(), ("an earlier change",)])
+@pytest.mark.parametrize("unapplied", [(), (CHANGES_ANYTHING,)])
 @pytest.mark.parametrize("name", ["closed/a", "closed/a/b", "link/a"])
-async def test_path_in_a_closed_folder(bench, folder, name, pending_paths):
-    bench.change_context(pending_paths=pending_paths)
+async def test_path_in_a_closed_folder(bench, folder, name, unapplied):
+    bench.change_context(unapplied=unapplied)
     for module, param, args in INSPECTIONS:
         with pytest.raises(PreflightError, match=r"cannot (inspect|tell).*Permission denied"):
             await bench.check(module, **args, **{param: str(folder / name)})

@@ -14,6 +14,7 @@ import pytest
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
+from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.target import Become
 from preflight.modules import BUILTINS
 from preflight.modules.support.transfer.staging import staging_name
@@ -100,7 +101,7 @@ async def test_check_detects_unknown_owner_or_group(
     with pytest.raises(ModuleError, match=r"(user|group) none-of-that-name not found"):
         await bench.check(module, **params)
     assert os.listdir(bench.folder) == []
-    bench.change_context(pending_paths=("an earlier change",))
+    bench.change_context(unapplied=(CHANGES_ANYTHING,))
     assert (await bench.check(module, **params)).needs_change
 
 
@@ -121,7 +122,7 @@ async def test_check_detects_unwritable_parent(
     with pytest.raises(TargetError, match="/etc: Permission denied"):
         await bench.check(module, **params)
     assert not (await bench.check("file", dest="/etc/hostname")).needs_change
-    bench.change_context(pending_paths=("an earlier change",))
+    bench.change_context(unapplied=(CHANGES_ANYTHING,))
     assert (await bench.check(module, **params)).needs_change
 
 
@@ -155,7 +156,7 @@ async def test_check_detects_permissions_that_need_root(bench: Workbench, module
             await bench.check(module, **{key: "/tmp/preflight missing", "owner": own})
         ).needs_change
     assert not (await bench.check(module, **{key: str(location), "owner": "root"})).needs_change
-    bench.change_context(pending_paths=("an earlier change",))
+    bench.change_context(unapplied=(CHANGES_ANYTHING,))
     assert (await bench.check(module, **{key: str(location), "mode": "0123"})).needs_change
 
 

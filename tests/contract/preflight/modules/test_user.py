@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import ModuleError, Reason
+from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.target import ExecResult
 from tests.support.accounts import (
     TemporaryNames,
@@ -206,7 +207,7 @@ async def test_missing_group_fails_before_any_change(
     for phase in (bench.check, bench.apply):
         with pytest.raises(ModuleError, match=f"cannot add {name} to {missing}: no such group"):
             await phase("user", name=name, groups=[missing])
-    bench.change_context(pending_paths=("an earlier task that might create it",))
+    bench.change_context(unapplied=(CHANGES_ANYTHING,))
     assert (await bench.check("user", name=name, groups=[missing])).needs_change
     assert not exists(name)
 

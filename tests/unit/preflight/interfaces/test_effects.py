@@ -1,10 +1,14 @@
 """The rule for overlap, and the index that applies it."""
 
+import os
+import shutil
+from itertools import product, starmap
 from random import Random
 
 import pytest
 
-from preflight.interfaces.effects import EffectIndex, Effects, on_path, overlaps
+from preflight.interfaces.effects import EffectIndex, Effects, on_path, overlaps, undoes
+from preflight.run.inputs.path_marks import marks_left, marks_watched
 
 
 @pytest.mark.parametrize(
@@ -38,3 +42,74 @@ def test_index_leads_to_every_overlapping_change_and_finds_no_other(seed):
         assert found <= expected <= reachable[key]
         index.add(key, Effects((touch,)))
         touches.append(touch)
+
+
+def random_path(random, longest=3):
+    return "/".join(random.choices("ab", k=random.randint(1, longest)))
+
+
+def perform(verb, path, random):
+    """Do to a real folder what the verb allows. Its mode stands for its own content."""
+    if verb in ("deletes", "replaces"):
+        shutil.rmtree(path, ignore_errors=True)
+    if verb == "deletes":
+        return
+    path.mkdir(parents=True, exist_ok=True)
+    path.chmod(0o700)
+    if verb == "edits":
+        shutil.rmtree(path / random_path(random, 1), ignore_errors=True)
+    if verb in ("edits", "replaces"):
+        (path / random_path(random, 2)).mkdir(parents=True, exist_ok=True)
+
+
+def listing(path):
+    return {folder: os.stat(folder).st_mode for folder, _, _ in os.walk(path)}
+
+
+def relation(changed, other):
+    if changed == other:
+        return "same"
+    if changed.is_relative_to(other):
+        return "inside"
+    return "above" if other.is_relative_to(changed) else "apart"
+
+
+@pytest.mark.parametrize("verb", ["writes", "edits", "replaces", "deletes"])
+def test_the_file_system_agrees_with_the_rules(verb, tmp_path):
+    """The rules predict every real effect, and each kind of prediction comes true sometimes."""
+    random, predicted, observed = Random(verb), set(), set()
+    for trial in range(60):
+        root = tmp_path / str(trial)
+        for _ in range(2):
+            (root / random_path(random)).mkdir(parents=True, exist_ok=True)
+        others = [root / name for name in ("a", "b", "a/a", "a/b", "b/a", "a/a/a")]
+        before = {other: listing(other) for other in others}
+        changed = root / random_path(random, 2)
+        perform(verb, changed, random)
+        (change,) = on_path(verb, str(changed))
+        for other in others:
+            then, now = before[other], listing(other)
+            outcomes = {
+                (overlaps, "reads"): now != then,
+                (undoes, "reads"): now != then,
+                (undoes, "writes"): bool(then and not now),
+                (undoes, "deletes"): bool(now and not then),
+            }
+            for (rule, other_verb), has_happened in outcomes.items():
+                case = rule.__name__, other_verb, relation(changed, other)
+                is_predicted = rule(change, *on_path(other_verb, str(other)))
+                assert is_predicted or not has_happened, (case, changed, other)
+                if is_predicted:
+                    predicted.add(case)
+                if has_happened:
+                    observed.add(case)
+    assert observed == predicted
+
+
+def test_marks_tell_the_status_exactly_what_the_rule_says():
+    paths = ["/a", "/a/b", "/a/b/c", "/a/bc", "C:\\A", "c:/a/B"]
+    changes = product(["writes", "replaces", "deletes"], paths)
+    tasks = product(["reads", "tests", "writes", "replaces", "deletes"], paths)
+    for change, earlier in product(starmap(on_path, changes), starmap(on_path, tasks)):
+        is_seen = set(marks_left(Effects(change))) & set(marks_watched(Effects(earlier)))
+        assert bool(is_seen) is undoes(*change, *earlier), (change, earlier)

@@ -5,15 +5,15 @@ import pytest
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.task.dry_run import changed_paths, classify_failure
+from preflight.run.task.dry_run import classify_failure, touches_of
 
 SPEC = TaskSpec(key="t", name="t", module="file", params={})
 
 
 def status(obstacle: str, *paths: str, reason: Reason = Reason.MODULE_ERROR) -> str:
-    pending_paths = changed_paths(Change(path=path, before="a", after=None) for path in paths)
+    unapplied = touches_of(Change(path=path, before="a", after=None) for path in paths)
     return classify_failure(
-        ModuleError("no", reason, obstacle=obstacle), SPEC, pending_paths=pending_paths
+        ModuleError("no", reason, obstacle=obstacle), SPEC, unapplied=unapplied
     )[0]
 
 
@@ -39,4 +39,4 @@ def test_any_change_excuses_a_missing_prerequisite_and_commands_excuse_all() -> 
     assert status("", "/other") == "ignored"
     assert status("/srv/a") == "ignored"
     assert status("", "/other", reason=Reason.INVALID_PARAMS) == "failed"
-    assert classify_failure(ModuleError("no"), SPEC, pending_paths=())[0] == "failed"
+    assert classify_failure(ModuleError("no"), SPEC, unapplied=())[0] == "failed"
