@@ -20,7 +20,7 @@ from preflight.events import (
     TaskOutput,
 )
 from preflight.events.bus import Bus
-from preflight.events.masking import MASK, Secrets
+from preflight.events.masking import MASK, Secrets, StreamMasker
 from preflight.run.task.output import TaskOutputBuffer
 from tests.support.events import Recorder
 from tests.support.waiting import yield_to_loop
@@ -181,3 +181,17 @@ def test_the_end_of_a_task_ends_its_streams() -> None:
     bus.emit(TaskOutput(target="a", task="b", lines=[Line("out", "-long")]))
     assert isinstance(seen[2], TaskOutput)
     assert seen[2].lines == [Line("out", "-long")]
+
+
+@pytest.mark.parametrize(
+    ("options", "shown"),
+    [
+        ({}, MASK),
+        ({"ended": True}, "muse"),
+        ({"after": ["d"]}, "muse"),
+        ({"after": ["um"]}, MASK),
+    ],
+)
+def test_the_start_of_a_secret_is_masked_while_the_rest_may_follow(options, shown) -> None:
+    masker = StreamMasker(Secrets(["museum-2024"]))
+    assert masker.mask(["muse"], "task", "out", **options) == [shown]

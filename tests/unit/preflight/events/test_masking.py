@@ -272,3 +272,79 @@ def test_the_middle_of_each_of_many_similar_secrets_is_masked() -> None:
     values = ["".join(f"section-{chance.randbytes(12).hex()}" for _ in range(6)) for _ in range(12)]
     known = secrets(*values)
     assert {known.mask(f"<{value[40:150]}>") for value in values} == {f"<{MASK}>"}
+
+
+@pytest.mark.parametrize(
+    ("secret", "text", "shown"),
+    [
+        ("4711", "pin 4711", "pin *"),
+        ("Kiosk-1", "kiosk-1 KIOSK-1", "kiosk-1 KIOSK-1"),
+        ("Kiosk-12", "kiosk-12 KIOSK-12", "* *"),
+        ("4711", "NDcxMQ==", "NDcxMQ=="),  # too short to tell from a word
+        ("471100", "NDcxMTAw", "*"),
+        ("two  spaces", "two spaces", "*"),
+        (" pin-4711\n", "pin-4711", "*"),
+        ("4711\nabc", "4711 abc", "* abc"),
+        ("pin-4711", "pin-4711pin-4711", "**"),
+        ("pin-4711", "pin-… pin-4… pin…", "*… *… pin…"),
+    ],
+)
+def test_what_is_masked_and_what_is_too_common(secret: str, text: str, shown: str) -> None:
+    assert secrets(secret).mask(text) == shown.replace("*", MASK)
+
+
+def _random_text(size: int) -> str:
+    return random.Random(size).randbytes(size // 2).hex()
+
+
+@pytest.mark.parametrize("is_one_of_many", [False, True])
+@pytest.mark.parametrize(
+    ("line", "part", "is_masked"),
+    [
+        ("<{}", slice(8), True),
+        ("<{}", slice(7), False),
+        ("<{}", slice(40), True),
+        ("<{}>", slice(40), False),
+        ("{}>", slice(-8, None), True),
+        ("{}>", slice(-7, None), False),
+        ("{}>", slice(-40, None), True),
+        ("<{}>", slice(-40, None), False),
+        ("<{}>", slice(64), True),
+        ("<{}>", slice(-64, None), True),
+        ("<{}>", slice(50, 114), True),
+        ("<{}>", slice(50, 113), False),
+    ],
+)
+def test_a_part_is_masked_if_it_is_long_or_a_line_break_has_cut_it(
+    line: str, part: slice, is_masked: bool, is_one_of_many: bool
+) -> None:
+    values = [f"same-key{_random_text(200 + 2 * number)}same-end" for number in range(12)]
+    known = secrets(*values[0 if is_one_of_many else -1 :])
+    text = line.format(values[-1][part])
+    assert known.mask(text) == (line.format(MASK) if is_masked else text)
+
+
+def test_a_large_secret_is_masked_by_its_longer_lines() -> None:
+    known = secrets(f"{_random_text(17_000)}\n  twelve chars\nonly eleven\n")
+    assert known.mask("twelve chars, only eleven") == f"{MASK}, only eleven"
+
+
+@pytest.mark.parametrize("offset", [-20, -4, 0, 70_000])
+def test_a_secret_is_masked_far_into_a_long_text(offset: int) -> None:
+    before = "." * (64 * 1024 + offset)
+    assert secrets("hunter2-long").mask(f"{before}hunter2-long.") == f"{before}{MASK}."
+
+
+def test_a_secret_is_masked_after_a_very_long_one() -> None:
+    long = _random_text(140_000)
+    assert secrets(long, "hunter2").mask(f"{long} hunter2") == f"{MASK} {MASK}"
+
+
+def test_lines_without_a_secret_are_returned_as_they_are() -> None:
+    lines = ["it is a", "hunt"]
+    assert secrets("hunter2").mask_lines(lines) is lines
+    assert secrets("hunter2").mask_lines(["hunter2", "hunt"]) == [MASK, "hunt"]
+
+
+def test_truncation_keeps_to_its_limit() -> None:
+    assert [masking.truncate(text, 4) for text in ("abcd", "abcde")] == ["abcd", "abc…"]

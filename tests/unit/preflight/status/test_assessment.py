@@ -326,3 +326,110 @@ async def test_a_cured_target_is_not_failed_by_its_unhealthy_run(site):
     site.write("up", "")
     await site.check(health="only")
     assert (await site.verdict())[0] == "pending"
+
+
+async def test_a_task_may_use_a_reading_that_only_unrelated_tasks_follow(site):
+    site.write("flag", "")
+    stat = {"name": "Look", "register": "seen", "stat": {"path": "flag"}}
+    site.playbook(stat, PAGE | {"when": "seen.exists"}, NOTE)
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+
+
+async def test_a_task_does_not_outdate_the_reading_that_guards_it(site):
+    stat = {"register": "seen", "stat": {"path": "note"}}
+    site.playbook(stat, NOTE | {"when": "not seen.exists"})
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+
+
+async def test_a_command_may_have_read_anything_that_changed_later(site):
+    look = {"register": "seen", "read_only": True, **sh("true")}
+    site.playbook(look, PAGE | {"when": "seen.rc != 0"}, NOTE)
+    await site.apply()
+    assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
+    await site.check()
+    assert await site.verdict() == IN_ORDER
+
+
+async def test_a_task_that_used_the_result_of_another_run_needs_a_check(site):
+    stat = {"register": "seen", "tags": ["look"], "stat": {"path": "flag"}}
+    site.playbook(stat, PAGE | {"when": "seen.exists"})
+    await site.check()
+    await site.check(tags=["look"])
+    assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
+
+
+@pytest.mark.parametrize(("when", "content"), [("true", "a"), ("false", "other")])
+async def test_the_same_value_or_a_disabled_task_is_not_overwritten(site, when, content):
+    site.playbook(NOTE | {"when": when})
+    site.other({"name": "Again", "file": {"dest": "note", "content": content}})
+    await site.apply()
+    site.write("note", "drift")
+    await site.apply("other.yml")
+    assert await site.verdict() == IN_ORDER
+
+
+async def test_line_edits_go_together_only_within_one_run(site):
+    def line(text):
+        return {"name": text, "file_line": {"path": "conf", "line": text}}
+
+    site.playbook(line("a"), line("b"))
+    site.other(line("c"))
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+    await site.apply("other.yml")
+    assert await site.verdict() == ("unchecked", [], {"overwritten": ["a", "b"]})
+
+
+async def test_a_handler_whose_condition_is_false_is_not_pending(site):
+    site.playbook(NOTE, RELOAD | {"when": "vars.text == 'b'"})
+    await site.check()
+    assert await site.verdict() == ("pending", ["note"], {})
+
+
+async def test_a_handler_that_failed_is_pending_and_named(site):
+    site.playbook(NOTE, RELOAD | sh("false"))
+    await site.apply()
+    assert await site.verdict() == ("failed", ["reload"], {"failed": ["reload"]})
+
+
+async def test_a_real_failure_is_not_hidden_by_an_ignored_one(site):
+    ignored = {"name": "Try", "ignore_errors": True, "assert": {"that": "1 == 2"}}
+    site.playbook(ignored, {"name": "Must", "assert": {"that": "false"}})
+    await site.apply()
+    (uncertainty,) = (await site.status()).uncertainties
+    assert (uncertainty.is_failure, [*uncertainty.tasks]) == (True, ["try", "must"])
+
+
+async def test_a_damaged_state_is_not_in_order(site):
+    await site.apply()
+    site.write(".preflight/state/here/site.yml.json", "{")
+    assert await site.verdict() == ("unknown", [], {"invalid": []})
+
+
+async def test_a_pending_task_has_its_rendered_name_and_the_run_that_found_it(site):
+    site.playbook(NOTE | {"name": "Note {{ vars.text }}"})
+    await site.check()
+    (task,) = (await site.status()).assessment.pending
+    assert (task.name, task.run_id) == ("Note a", list_runs(site.folder)[0].run_id)
+
+
+@pytest.mark.parametrize(
+    ("event", "expected"),
+    [("unfinished", ("failed", ["note"], {})), ("unreachable", ("pending", ["note"], {}))],
+)
+async def test_a_check_that_did_not_get_to_a_pending_task_adds_no_doubt(site, event, expected):
+    await site.check()
+    await site.check()
+    site.kill_before("task_started")
+    if event == "unreachable":
+        missed = TargetFinished(target="here", status="unreachable", counts=Counts())
+        site.rewrite_record(lambda text: text + encode(missed).decode())
+    assert await site.verdict() == expected
+
+
+async def test_a_killed_check_is_named_for_the_tasks_that_it_never_examined(site):
+    await site.check()
+    site.kill_before("task_started")
+    assert await site.verdict() == ("failed", [], {"died": ["note"]})

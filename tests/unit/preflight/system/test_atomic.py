@@ -4,11 +4,16 @@ import errno
 import io
 import os
 import stat
+import sys
+import time
+from contextlib import suppress
+from importlib.util import module_from_spec
 from unittest.mock import Mock
 
 import pytest
 
 from preflight.run.state.digests import ensure_key
+from preflight.system import atomic
 from preflight.system.atomic import atomic_open, atomic_write
 from preflight.targets.local.files import write_file
 from preflight.targets.transfer import Upload
@@ -127,8 +132,24 @@ def test_a_local_target_writes_privately_until_the_content_is_complete(tmp_path)
     assert modes == {0o600}
 
 
-def test_a_file_that_a_reader_holds_is_replaced_once_it_is_free(tmp_path, monkeypatch):
-    """Windows refuses to replace an open file."""
+def test_only_a_durable_write_waits_for_the_disk(tmp_path, monkeypatch):
+    monkeypatch.setattr(os, "fsync", fsync := Mock())
+    atomic_write(tmp_path / "cache", b"new")
+    with atomic_open(tmp_path / "cache") as file:
+        file.write(b"newer")
+    fsync.assert_not_called()
+
+
+def test_a_write_that_cannot_begin_reports_its_own_error(tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "open", Mock(side_effect=PermissionError(errno.EACCES, "denied")))
+        with pytest.raises(PermissionError, match="denied"):
+            atomic_write(tmp_path / "state", b"new")
+
+
+@pytest.mark.parametrize(("platform", "content"), [("win32", b"new"), ("linux", b"old")])
+def test_only_windows_waits_for_a_reader_to_let_go(tmp_path, monkeypatch, platform, content):
+    """Windows refuses to replace an open file. Elsewhere, a refusal is final."""
     refusals, rename = [PermissionError(), PermissionError()], os.replace
 
     def replace(source, destination):
@@ -136,8 +157,12 @@ def test_a_file_that_a_reader_holds_is_replaced_once_it_is_free(tmp_path, monkey
             raise refusals.pop()
         rename(source, destination)
 
-    monkeypatch.setattr("preflight.system.atomic._REPLACE_RETRIES", 2)
-    monkeypatch.setattr("preflight.system.atomic._RETRY_DELAY_S", 0)
-    monkeypatch.setattr(os, "replace", replace)
-    atomic_write(tmp_path / "state", b"new")
-    assert (tmp_path / "state").read_bytes() == b"new"
+    (tmp_path / "state").write_bytes(b"old")
+    with monkeypatch.context() as patch, suppress(PermissionError):
+        patch.setattr(sys, "platform", platform)
+        patch.setattr(time, "sleep", Mock())
+        patch.setattr(os, "replace", replace)
+        fresh_copy = module_from_spec(atomic.__spec__)
+        atomic.__spec__.loader.exec_module(fresh_copy)
+        fresh_copy.atomic_write(tmp_path / "state", b"new")
+    assert (tmp_path / "state").read_bytes() == content

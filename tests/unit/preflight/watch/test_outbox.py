@@ -74,3 +74,26 @@ async def test_a_long_outage_leaves_the_first_message_and_one_short_one():
     assert first.id == receiver.attempts[0]
     assert [notice.event for notice in rest.notices] == ["recovery"] + ["alert", "recovery"] * 2
     assert rest.body() == "recovered: a: was offline"
+
+
+async def test_an_outage_costs_one_attempt_for_each_message():
+    receiver = Receiver(lambda message: True, "either")
+    await receiver.make_pass({name: offline() for name in FLEET})
+    assert len(receiver.attempts) == 1
+
+
+async def test_a_destination_that_refuses_three_notices_is_left_until_the_next_pass():
+    receiver = Receiver(lambda message: True, "either")
+    await receiver.make_pass({name: offline() for name in FLEET[:4]})
+    receiver.attempts.clear()
+    await receiver.make_pass({})
+    assert len(receiver.attempts) == 5  # all four, two of them, and three alone
+
+
+async def test_only_the_last_of_the_waiting_reminders_is_kept():
+    receiver = Receiver(lambda message: True, "destination")
+    for _ in range(5):
+        await receiver.make_pass({"a": offline()})
+    waiting = [notice for message in receiver.passes.queue for notice in message.notices]
+    assert [notice.event for notice in waiting] == ["alert", "reminder"]
+    assert waiting[1].at == receiver.passes.state.last_pass_at

@@ -4,6 +4,8 @@ import sys
 
 import pytest
 
+from preflight.events import TaskStarted
+from preflight.plan.review import Fingerprint
 from tests.support.reviews import ReviewedSite
 
 PLUGIN = """#!{python}
@@ -71,3 +73,160 @@ async def test_variable_in_the_template_of_a_waiting_task_is_bound(site, name, e
     review = await approved(site, tasks, vars={"name": "a"})
     site.playbook(tasks, vars={"name": name})
     assert ((await site.run(review=review)).code, site.read("note")) == expected
+
+
+ASK = {"register": "it", **run("echo 7")}
+OWN_FILE = "plugins/preflight-plugin-copy.files/own"
+TOUCH = "handle.run_command('touch ' + args['mark'])"
+
+
+@pytest.mark.parametrize(
+    ("edited", "waits"),
+    [(OWN_FILE, False), (OWN_FILE, True), ("plugins/preflight-plugin-copy", True), ("", True)],
+)
+async def test_plugin_is_bound_with_its_own_files(site, edited, waits):
+    task = install_plugin(site, apply=TOUCH)
+    task["params"]["mark"] = "{{ root }}/" + ("{{ it.stdout }}" if waits else "7")
+    (site.folder / OWN_FILE).parent.mkdir()
+    (site.folder / OWN_FILE).touch()
+    review = await approved(site, {"ask": ASK, "copy": task} if waits else {"copy": task})
+    if edited:
+        with (site.folder / edited).open("a") as file:
+            file.write("# edited")
+    applied = await site.run(review=review)
+    assert (applied.code, site.read("7")) == ((3, None) if edited else (0, ""))
+
+
+def install_copying_plugin(site, *, before_copy="pass"):
+    """Return a task whose plugin chooses the source itself, so that no param names it."""
+    paths = f"{str(site.root / 'out')!r}, {str(site.folder / 'film')!r}"
+    install_plugin(
+        site, check=f"handle.compare({paths})", apply=f"{before_copy}; handle.copy({paths})"
+    )
+    return {"module": "copy"}
+
+
+@pytest.mark.parametrize(
+    ("moment", "waits", "expected"),
+    [
+        ("never", True, (0, "reviewed")),
+        ("after the review", False, (3, None)),
+        ("in the run", True, (1, None)),  # the plugin's request fails
+        ("in the apply", False, (1, None)),
+    ],
+)
+async def test_source_that_a_plugin_chooses_is_bound(site, moment, waits, expected):
+    film = site.folder / "film"
+    overwrite = f"Path({str(film)!r}).write_text('other')"
+    task = install_copying_plugin(site, before_copy=overwrite if moment == "in the apply" else "0")
+    review = await approved(site, {"first": run("true"), "copy": task} if waits else {"copy": task})
+    if moment == "after the review":
+        film.write_text("other")
+
+    def edit_in_the_run(event):
+        if moment == "in the run" and isinstance(event, TaskStarted):
+            film.write_text("other")
+
+    applied = await site.run(edit_in_the_run, review=review)
+    assert (applied.code, site.read("out")) == expected
+
+
+def is_keyed(event):
+    return bool(Fingerprint.parse(event.difference).key_id)
+
+
+@pytest.mark.parametrize("mode", [0o644, 0o600])
+async def test_private_source_of_a_plugin_forces_a_keyed_digest(site, mode):
+    site.playbook({"copy": install_copying_plugin(site)})
+    (site.folder / "film").chmod(mode)
+    assert is_keyed((await site.check()).tasks["copy"]) == (mode == 0o600)
+
+
+@pytest.mark.parametrize(("value", "keyed"), [("{{ pin | length }}", True), ("plain", False)])
+async def test_secret_in_the_config_of_a_plugin_forces_a_keyed_digest(site, value, keyed):
+    site.playbook({"copy": install_plugin(site)}, plugins={"copy": {"config": {"size": value}}})
+    check = await site.check(secret_vars=secret_pin(site, "example-pin"))
+    assert is_keyed(check.tasks["copy"]) == keyed
+
+
+def secret_pin(site, value):
+    (site.folder / "pin").write_text(value)
+    return {"pin": f"@{site.folder}/pin"}
+
+
+@pytest.mark.parametrize(("pin", "code"), [("example-pin", 0), ("another-pin", 3)])
+async def test_secret_beside_an_unknown_result_is_bound(site, pin, code):
+    use = run("test {{ it.stdout + pin }}")
+    site.playbook({"ask": ASK, "use": use, "plain": run("test {{ it.stdout }}")})
+    check = await site.check(secret_vars=secret_pin(site, "example-pin"))
+    assert (is_keyed(check.tasks["use"]), is_keyed(check.tasks["plain"])) == (True, False)
+    applied = await site.run(review=check.approve(), secret_vars=secret_pin(site, pin))
+    assert applied.code == code
+
+
+async def test_review_under_another_key_says_so(site):
+    site.playbook({"use": run("test {{ pin }}")}, health=[run("true")])
+    secret_vars = secret_pin(site, "example-pin")
+    review = (await site.check(secret_vars=secret_vars)).approve()
+    (site.folder / ".preflight/state/key").unlink()
+    applied = await site.run(review=review, secret_vars=secret_vars)
+    assert applied.tasks["use"].reason == "not-as-reviewed"
+    assert "reviewed under another key" in applied.tasks["use"].message
+
+
+@pytest.mark.parametrize("dest", ["out", "{{ it.stdout }}"])
+async def test_executable_bit_in_a_source_folder_is_bound(site, dest):
+    tool = site.folder / "tools/start"
+    tool.parent.mkdir()
+    tool.touch(0o644)
+    copy = {"sync": {"src": "tools", "dest": "{{ root }}/" + dest}}
+    review = await approved(site, {"ask": ASK, "copy": copy})
+    tool.chmod(0o755)
+    assert (await site.run(review=review)).outcomes["copy"] == "not-as-reviewed"
+
+
+async def test_each_source_of_a_waiting_loop_is_bound(site):
+    for name in "ab":
+        (site.folder / name).write_text("reviewed")
+    file = {"src": "{{ item }}", "dest": "{{ root }}/{{ it.stdout }}{{ item }}"}
+    review = await approved(site, {"ask": ASK, "copy": {"for_each": list("aab"), "file": file}})
+    (site.folder / "b").write_text("other")
+    assert ((await site.run(review=review)).code, site.read("7b")) == (3, None)
+
+
+async def test_source_of_a_waiting_task_is_compared_again_in_its_turn(site):
+    (site.folder / "film").write_text("reviewed")
+    copy = {"file": {"src": "film", "dest": "{{ root }}/{{ it.stdout }}"}}
+    overwrite = run(f"echo other >{site.folder}/film")
+    review = await approved(site, {"ask": ASK, "overwrite": overwrite, "copy": copy})
+    assert ((await site.run(review=review)).code, site.read("7")) == (3, None)
+
+
+async def test_variable_of_a_template_is_bound_even_if_the_diff_hides_it(site):
+    (site.folder / "note.j2").write_text("{{ name }}")
+    site.write("note/in the way", "")
+    clear = {"directory": {"path": "{{ root }}/note", "ensure": "absent"}}
+    note = {"file": {"dest": "{{ root }}/note", "content_template": "note.j2"}}
+    review = await approved(site, {"clear": clear, "note": note}, vars={"name": "a"})
+    site.playbook({"clear": clear, "note": note}, vars={"name": "b"})
+    assert ((await site.run(review=review)).code, site.read("note")) == (3, None)
+
+
+@pytest.mark.parametrize(("field", "is_bound"), [("user", True), ("password", False)])
+async def test_become_of_a_waiting_task_is_bound_without_its_password(site, field, is_bound):
+    fingerprints = set()
+    for value in "ab":
+        become = {"user": "kiosk", "password": "x", field: "{{ value }}"}
+        use = {"become": become, **run("test {{ it.stdout }}")}
+        site.playbook({"ask": ASK, "use": use}, vars={"value": value})
+        fingerprints.add((await site.check()).tasks["use"].difference)
+    assert len(fingerprints) == (2 if is_bound else 1)
+
+
+async def test_health_check_is_bound_under_the_key_if_it_holds_a_secret(site):
+    site.playbook({"use": run("test {{ pin }}")}, health=[run("test example-pin")])
+    secret_vars = secret_pin(site, "example-pin")
+    review = (await site.check(secret_vars=secret_vars)).approve()
+    assert (await site.run(review=review, secret_vars=secret_vars)).code == 0
+    (site.folder / ".preflight/state/key").unlink()
+    assert (await site.check(secret_vars=secret_vars)).approve().health != review.health

@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.events import Change
-from preflight.interfaces.module import CheckResult
+from preflight.interfaces.module import CheckResult, FileContent, FileForecast
 from preflight.run.review.change_gate import ChangeGate
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.target_review import TargetReview
@@ -43,3 +43,36 @@ def test_only_a_further_attempt_starts_a_service_that_has_failed_since():
     authorize(start, again, runs_programs=True, after_failure=True)
     with pytest.raises(ReviewError):
         authorize(start, again, runs_programs=True)
+
+
+def test_change_may_shrink_but_not_grow():
+    content, mode = ("/a", "old", "new"), ("/a (mode)", "0644", "0600")
+    authorize(check(content, mode), check(mode))
+    with pytest.raises(ReviewError, match=r"^/a \(mode\) needs a change"):
+        authorize(check(content), check(content, mode))
+
+
+def test_further_attempt_makes_no_other_change():
+    start, stop = check(("web", "failed", "running")), check(("web", "failed", "stopped"))
+    with pytest.raises(ReviewError):
+        authorize(start, stop, runs_programs=True, after_failure=True)
+
+
+def test_change_without_a_diff_is_bound_by_its_message():
+    authorize(check(message="restart"), check(message="restart"))
+    with pytest.raises(ReviewError, match=r"^the target needs a change"):
+        authorize(check(message="restart"), check(message="reinstall"))
+    with pytest.raises(ReviewError):
+        authorize(CheckResult(needs_change=False), check())
+
+
+@pytest.mark.parametrize("is_edit", [False, True])
+def test_item_after_an_overlapping_one_is_trusted_once_unless_it_is_an_edit(is_edit):
+    content = FileContent(b"old")
+    edit = FileForecast(("a",), leaves=content, found=content) if is_edit else None
+    gate = ChangeGate(TargetReview(), runs_programs=False)
+    gate.record(0, check(("/a", "old", "new"), forecast=edit), provisional=True)
+    if not is_edit:
+        gate.authorize(0, check(("/a", "by the earlier item", "new")), {}, after_failure=False)
+    with pytest.raises(ReviewError):
+        gate.authorize(0, check(("/a", "mine", "new")), {}, after_failure=True)

@@ -102,6 +102,52 @@ async def test_review_applies_again_after_its_work_is_done(site):
     assert (await site.run(review=review)).outcomes == {"always": "changed", "write": "ok"}
 
 
+async def test_task_whose_check_needs_an_earlier_change_is_applied(site):
+    tool = write("tool", "#!/bin/sh\nexit 1\n", mode="0755")
+    review = await approved(site, {"tool": tool, "use": run("touch used", unless=[at("tool")])})
+    assert ((await site.run(review=review)).code, site.read("used")) == (0, "")
+
+
+async def test_task_that_a_later_result_enables_is_applied(site):
+    look = {"register": "it", "stat": {"path": at("a")}}
+    tasks = {"write": write("a"), "look": look, "note": {"when": "it.exists", **write("b")}}
+    assert ((await site.run(review=await approved(site, tasks))).code, site.read("b")) == (
+        0,
+        "new\n",
+    )
+
+
+async def test_item_restores_what_an_earlier_item_removed(site):
+    site.write("kept/sub/x", "")
+    folder = {"path": at("{{ item[0] }}"), "ensure": "{{ item[1] }}"}
+    task = {"for_each": [["kept", "absent"], ["kept/sub", "present"]], "directory": folder}
+    assert (await site.run(review=await approved(site, {"reset": task}))).code == 0
+    assert os.listdir(site.root / "kept/sub") == []
+
+
+async def test_waiting_task_whose_work_is_done_meanwhile_is_not_refused(site):
+    review = await approved(site, {"install": INSTALL, "volume": set_volume()})
+    site.write("conf", "volume=5\n")
+    assert ((await site.run(review=review)).code, site.read("conf")) == (0, "volume=5\n")
+
+
+async def test_named_file_is_replaced_with_a_result_that_was_unknown_but_others_only_added(site):
+    site.write("a", "old")
+    tasks = {
+        "ask": {"register": "it", **run("echo b")},
+        "replace": write("a", "{{ it.stdout }}"),
+        "add": write("{{ it.stdout }}"),
+    }
+    assert (await site.run(review=await approved(site, tasks))).code == 0
+    assert (site.read("a"), site.read("b")) == ("b", "new\n")
+
+
+async def test_command_is_not_run_if_its_path_appears_after_its_check(site):
+    review = await approved(site, {"install": INSTALL})
+    sink = when_applying("install", lambda: site.write("installed", ""))
+    assert ((await site.run(sink, review=review)).code, site.read("conf")) == (0, None)
+
+
 # The review shows what is known, and says what is not.
 
 
@@ -166,6 +212,71 @@ async def test_edit_applies_without_an_unticked_one_before_it(site):
     site.playbook(edits)
     applied = await site.run(review=(await site.check()).approve(untick=["b"]))
     assert (applied.code, site.read("conf")) == (0, "a\nc\n")
+
+
+@pytest.mark.parametrize(
+    ("for_each", "ending"),
+    [
+        (["a"], "/a"),
+        (["a", "b", "c"], "/a, and likewise for 2 more"),
+        ("{{ it.stdout_lines }}", ", for each of {{ it.stdout_lines }}"),
+    ],
+)
+async def test_waiting_loop_says_how_many_items_it_has(site, for_each, ending):
+    loop = {"for_each": for_each, **set_volume("{{ item }}")}
+    site.playbook({"ask": {"register": "it", **run("echo a")}, "volume": loop})
+    assert (await site.check()).tasks["volume"].outlook.intent.endswith(ending)
+
+
+async def test_sync_whose_source_may_still_change_lists_what_it_may_delete(site):
+    site.write("new/a", "")
+    film = site.write("old/a", "")
+    sync = {"sync": {"remote_src": at("new"), "dest": at("old"), "delete": True}}
+    site.playbook({"first": run("true"), "sync": sync, "keep": write("old/a", "")})
+    tasks = (await site.check()).tasks
+    assert (tasks["sync"].outlook.deletes, tasks["keep"].outlook.deletes) == ([str(film)], [])
+
+
+@pytest.mark.parametrize(("count", "last"), [(200, "199"), (202, "and 2 more")])
+async def test_long_list_of_deletions_is_cut(site, count, last):
+    for number in range(count):
+        site.write(f"old/{number:03}", "")
+    site.playbook({"clean": remove("old")})
+    assert (await site.check()).tasks["clean"].outlook.deletes[-1].endswith(last)
+
+
+async def test_edit_in_order_is_shown_if_it_relies_on_an_earlier_task(site):
+    site.playbook({"stock": write("conf", "volume=5\n"), "volume": set_volume()})
+    outlook = (await site.check()).tasks["volume"].outlook
+    assert (outlook.builds_on, outlook.intent) == (["stock"], f"set `volume=5` in {site.root}/conf")
+
+
+async def test_edit_waits_if_a_command_may_have_changed_the_known_content(site):
+    tasks = {"stock": write("conf", "volume=1\n"), "tweak": run("true"), "volume": set_volume()}
+    site.playbook(tasks)
+    assert (await site.check()).tasks["volume"].outlook.waits_for == ["tweak"]
+
+
+async def test_task_in_order_passes_on_what_it_waits_for(site):
+    site.write("conf", "volume=5\n")
+    restart = {"on_change": ["volume"], **run("true")}
+    off = {"when": "false", **write("a")}
+    site.playbook({"install": INSTALL, "volume": set_volume(), "restart": restart, "off": off})
+    tasks = (await site.check()).tasks
+    assert (tasks["restart"].outlook.waits_for, tasks["off"].outlook) == (["install"], None)
+
+
+async def test_nothing_waits_for_a_task_that_changes_nothing(site):
+    site.write("installed", "")
+    look = {"read_only": True, **run("true")}
+    site.playbook({"install": INSTALL, "look": look, "gate": GATE, "volume": set_volume()})
+    assert (await site.check()).tasks["volume"].outlook is None
+
+
+async def test_task_whose_check_fails_for_good_cannot_be_approved(site):
+    site.write("a/in the way", "")
+    site.playbook({"write": write("a")})
+    assert not (await site.check()).approve().approval("here", "write")
 
 
 # Anyone else's change is refused.
@@ -426,3 +537,50 @@ async def test_removing_an_approved_task_refuses_those_that_may_wait_for_it(site
     site.playbook({"volume": set_volume()})
     applied = await site.run(review=review)
     assert (applied.code, applied.outcomes) == (3, {"volume": REFUSED})
+
+
+async def test_item_that_could_not_be_checked_does_not_exempt_the_others(site):
+    site.write("blocked/inner", "")
+    files = {"for_each": ["blocked", "free"], **write("{{ item }}")}
+    review = await approved(site, {"clear": remove("blocked"), "files": files})
+    mine = site.write("free", "mine")
+    assert ((await site.run(review=review)).code, site.read("free")) == (3, "mine")
+    mine.unlink()
+    assert ((await site.run(review=review)).code, site.read("blocked")) == (0, "new\n")
+
+
+async def test_waiting_task_whose_check_now_fails_is_refused_before_the_earlier_one(site):
+    review = await approved(site, {"install": INSTALL, "write": write("a")})
+    site.write("a/mine", "")
+    applied = await site.run(review=review)
+    assert applied.outcomes == {"install": REFUSED, "write": REFUSED}
+    assert "its check now fails" in applied.tasks["write"].message
+
+
+async def test_edit_that_builds_on_a_refused_one_is_refused(site):
+    (site.folder / "stock").write_text("volume=1\n")
+    stock = {"file": {"dest": at("conf"), "src": "stock"}}
+    review = await approved(site, {"first": write("a"), "stock": stock, "volume": set_volume()})
+    sink = after("first", lambda: (site.folder / "stock").write_text("other"))
+    assert (await site.run(sink, review=review)).outcomes["volume"] == REFUSED
+    assert site.read("conf") is None
+
+
+async def test_check_that_fails_for_its_own_reason_is_a_failure(site):
+    site.playbook({"other": write("other"), "write": write("a")})
+    review = (await site.check()).approve(untick=["other"])
+    site.write("a/mine", "")
+    assert (await site.run(review=review)).outcomes == {"other": UNTICKED, "write": "failed"}
+
+
+async def test_unticked_task_that_cannot_run_without_a_refused_one_stays_unticked(site):
+    tweak = {"file_line": {"path": at("opt/conf"), "regex": "=1", "replace": "=2"}}
+    applied = await refuse_unpacking(site, {"tweak": tweak}, untick=["tweak"])
+    assert applied.outcomes == {"unpack": REFUSED, "tweak": UNTICKED}
+
+
+@pytest.mark.parametrize(("names", "ending"), [("abc", "/c)"), ("abcd", "/c, ...)")])
+async def test_refusal_names_the_first_paths_of_a_loop(site, names, ending):
+    review = await approved(site, {"write": {"for_each": [*names], **write("{{ item }}")}})
+    site.write("a", "mine")
+    assert ending in (await site.run(review=review)).tasks["write"].message
