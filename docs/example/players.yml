@@ -9,7 +9,7 @@ tasks:
   # The player goes on while they arrive: a film gets its name only when it is complete.
   - name: Films
     tags: films
-    sync: {src: films, dest: /srv/films, delete: true, exclude: [Thumbs.db, .DS_Store]}
+    sync: {src: films, dest: /srv/films, delete: true, exclude: [Thumbs.db, .DS_Store, .gitkeep]}
 
   - name: Player
     uses: museum/player
