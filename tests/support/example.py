@@ -28,7 +28,7 @@ def copy_example(
     replaces values of ``SECRETS``.
     """
     shutil.copytree(ROOT / "docs/example", folder, dirs_exist_ok=True)
-    for name in ("plugins", "films", "secrets"):
+    for name in ("plugins", "secrets"):
         (folder / name).mkdir()
     shutil.copy(ROOT / "plugins/preflight-plugin-pjlink", folder / "plugins")
     (folder / "films/first.mp4").touch()

@@ -36,11 +36,11 @@ _IN_TEXT = re.compile(r"`((?:preflight|preflight-tui|uv|pip|python) [^`\n…]+)`
 # Gives the sandbox private copies of the folders that the pages use.
 _ENTER = """\
 set -e
-echo lobby >/proc/sys/kernel/hostname
+echo "$4" >/proc/sys/kernel/hostname
 mount --bind "$1" "$2/srv/clone"
 for folder in media srv tmp; do mount --rbind "$2/$folder" "/$folder"; done
 cd "$3"
-shift 3
+shift 4
 exec "$@"
 """
 
@@ -96,6 +96,7 @@ class Sandbox:
     def __init__(self, root: Path) -> None:
         self._root = root
         self.workdir = root / "srv/hall"
+        self.hostname = "lobby"
         for folder in ("media/stick", "srv/clone", "srv/you/.local/bin", "srv/hall", "tmp"):
             (root / folder).mkdir(parents=True)
         self.env = {
@@ -128,7 +129,8 @@ class Sandbox:
     def _enter(self, folder: Path, command: str, *unshare_flags: str) -> list[str]:
         inside = Path("/") / folder.relative_to(self._root)
         enter = ["unshare", "--mount", "--uts", *unshare_flags, "sh", "-c", _ENTER, "sh"]
-        return [*enter, str(ROOT), str(self._root), str(inside), "bash", "-c", command]
+        places = [str(ROOT), str(self._root), str(inside), self.hostname]
+        return [*enter, *places, "bash", "-c", command]
 
     def reset(self) -> None:
         """Empty the working directory and the other folders that commands write to."""

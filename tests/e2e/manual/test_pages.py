@@ -30,11 +30,11 @@ INSTALL = "uv tool install ."
 EXCLUDED = {
     r"preflight wake.*": "broadcasts to the network; see test_wake.py",
     r"preflight screenshot.*": "needs a display; see ssh/test_screenshot.py",
-    r"preflight watch --.*": "runs forever, or needs a destination; see test_watch.py",
+    r"preflight watch --every .*": "runs forever; see test_watch.py",
     r"preflight(-tui)? attach": "needs a run in progress",
-    r"preflight apply .* --soak 2m .*": "soaks for minutes; see ssh/test_waves.py",
+    r"preflight doctor .* --modules": "creates accounts and services; see ssh/test_doctor.py",
     r"(uv lock --script|pip) .*": "needs a package registry",
-    r"preflight stage site.yml --python .*": "needs a Windows Python; see test_windows_stick.py",
+    r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
     r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
     r"preflight (apply cms.yml|stage cms.yml .*|plugin run cms .*|apply .* key.txt)": (
         "needs a CMS; see ssh/test_cms_plugin.py"
@@ -52,6 +52,7 @@ SUBSTITUTIONS = {
     "uv run ": "",  # the same command, in a clone
     " | source": "",  # fish syntax
     " | Out-String | Invoke-Expression": "",  # PowerShell syntax
+    "--soak 2m": "--soak 1s",
     "FILE": "dist/bundles/*.zip",
     "/runs/ID": "/runs/*",
     "new NAME": "new mine",
@@ -62,6 +63,8 @@ SUBSTITUTIONS = {
 
 INTERACTIVE = {
     "uv run preflight-tui demo": (0, "has drifted", "q"),
+    "preflight-tui": (0, "lobby-1", "q"),
+    "preflight-tui demo": (0, "has drifted", "q"),
     "preflight-tui demo --probe 60": (130, "probing: 1 s", "c", " Cancel ", "C", "CANCELLED", "qq"),
     "preflight-tui apply site.yml": (0, "FINISHED", "q"),
     "preflight-tui apply site.yml -t lobby": (0, "FINISHED", "q"),
@@ -79,9 +82,12 @@ EXPECTED_OUTPUT = {
     "preflight demo": r"tasks \d+ ok, \d+ skipped; exit 0\n$",
     "preflight validate site.yml": r"^site.yml: ok; targets 1, tasks 3\n$",
     "preflight plan site.yml": r"1 .* Folder\n.* 2 .*\n.* 3 .*\n$",
-    "preflight check site.yml": r"to lobby\n(?s:.*); tasks 1 ok, 2 would change; exit 0\n$",
+    "preflight check site.yml": r"to lobby(-1)?\n(?s:.*); tasks 1 ok, 2 would change; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 3 changed; exit 0\n$",
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
+    "preflight watch": r"1 in order",
+    "preflight health site.yml": r"health: healthy\n",
+    "python3 /media/stick/preflight.pyz apply": r"tasks 3 changed; exit 0\n$",
     "preflight replay": r"tasks 3 changed; exit 0\n$",
     "preflight plugin info motd": r"status +ready\n",
     "preflight plugin info pjlink": r"status +ready\n",
@@ -107,22 +113,32 @@ tasks:
 """The ``site.yml`` of the pages that do not show their own."""
 
 MUSEUM = {
-    "preflight.yml": """
+    "preflight.yml": f"""
 inventory:
-  groups: {players: {}}
-  hosts: [{name: cinema, transport: local, groups: [players]}]
+  groups: {{browsers: {{}}, players: {{}}}}
+  hosts:
+    - {{name: lobby-1, transport: local, groups: [browsers], platform: {{os: linux, arch: {ARCH}}}}}
+    - {{name: cinema, transport: local, groups: [players]}}
 """,
-    "players.yml": "tasks: [{tags: films, sync: {src: films, dest: /tmp/films}}]",
+    "site.yml": f"targets: browsers{PLAYBOOK}",
+    "players.yml": """
+targets: players
+tasks: [{tags: films, sync: {src: films, dest: /tmp/films}}]
+""",
 }
-"""The example museum's names on this machine. vm/test_desktop.py runs its real playbooks."""
-MUSEUM_PAGES = {
-    f"docs/guides/{name}.md" for name in ("one-off-commands", "update-films", "video-player")
-}
+"""The project of the guides: the museum's names, on this machine.
+
+vm/test_museum.py runs its real playbooks.
+"""
 ADD_FILM = "mkdir -p films /srv/films && echo film >films/day.mp4"
 MOTD = dict(files("docs/plugins/write-a-plugin.md"))["preflight-plugin-motd"]
 
 SETUP = {
-    **dict.fromkeys(MUSEUM_PAGES, ADD_FILM),
+    "docs/guides/update-films.md": ADD_FILM,
+    "docs/guides/video-player.md": ADD_FILM,
+    "docs/guides/watch.md": """
+        echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
+        rm players.yml && preflight apply site.yml""",
     "docs/guides/go-back.md": """
         git init -q && git config user.name Me && git config user.email me@localhost &&
         git add . && git commit -qm Good && sed -i s/Welcome/Wlecome/ site.yml &&
@@ -138,9 +154,7 @@ SETUP = {
             echo rosebud | preflight secret encrypt $name --from-stdin --identity key.txt
         done""",
     "docs/guides/health.md": "echo 'health: [{shell: {cmd: test, args: [-d, /]}}]' >>site.yml",
-    "docs/guides/waves.md": """
-        echo "tasks: [{shell: {cmd: test, args: [-e, $PWD/fixed]}}]" >site.yml &&
-        ! preflight apply site.yml --waves 1 && touch fixed""",
+    "docs/guides/waves.md": "echo 'health: [{shell: {cmd: test, args: [-d, /]}}]' >>site.yml",
     "docs/plugins/write-a-plugin.md": "mkdir plugins && mv preflight-plugin-* plugins",
     "docs/plugins/verify.md": f"""
         mkdir plugins && printf %s {quote(MOTD)} >plugins/preflight-plugin-motd &&
@@ -178,7 +192,9 @@ def test_tables_have_no_stale_entries() -> None:
 @pytest.mark.parametrize("page", [page for page in PAGES if _runnable(page)])
 def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
     sandbox.reset()
-    project = MUSEUM if page in MUSEUM_PAGES else {"preflight.yml": LOCAL_INVENTORY}
+    is_guide = page.startswith("docs/guides/")
+    sandbox.hostname = "lobby-1" if is_guide else "lobby"
+    project = MUSEUM if is_guide else {"preflight.yml": LOCAL_INVENTORY}
     for name, text in [("site.yml", PLAYBOOK), *files(page), *project.items()]:
         (sandbox.workdir / name).write_text(text, encoding="utf-8")
     assert sandbox.run("rm -f ~/.config/preflight/key.txt").code == 0  # of an earlier page
@@ -204,12 +220,30 @@ def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
             )
 
 
+def test_example_museum_is_set_up_from_an_installation_and_shared(sandbox: Sandbox) -> None:
+    sandbox.reset()
+    copy, secrets, validate = blocks("docs/example/README.md", "sh")
+    typed_secrets = re.sub(
+        r"(preflight secret encrypt \S+)", r"echo http://127.0.0.1:9 | \1 --from-stdin", secrets
+    )
+    prepare = "rm -f ~/.config/preflight/key.txt; mkdir ~/Videos; echo film >~/Videos/day.mp4\n"
+    clone = """
+        git init -q && git add . && git -c user.name=Me -c user.email=me@localhost commit -qm Start
+        git clone -q . ~/colleague
+        cd ~/colleague
+        test ! -e films/day.mp4
+    """
+    result = sandbox.run(f"set -e\n{prepare}{copy}{typed_secrets}{validate}{clone}{validate}")
+    assert result.code == 0, result.out + result.err
+    assert result.out.count("site.yml: ok; targets 6") == 2
+
+
 def test_example_inventories_load(sandbox: Sandbox) -> None:
     """Their hosts do not exist, so they are only listed."""
     examples = [text for page in PAGES for text in blocks(page, "yaml") if "\n  hosts:\n" in text]
     assert len(examples) >= 4
     for text in examples:
         (sandbox.workdir / "preflight.yml").write_text(text, encoding="utf-8")
-        names = re.findall(r"- \{?name: (\w+)", text)
+        names = re.findall(r"- \{?name: ([\w-]+)", text)
         listed = sandbox.run("preflight inventory list")
         assert [line.split()[0] for line in listed.out.splitlines()[1:]] == names, listed.err

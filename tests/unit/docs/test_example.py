@@ -23,6 +23,21 @@ def test_copy_is_valid_without_warnings(tmp_path):
     assert "ok; targets 6" in outcome.out
 
 
+def test_clone_without_films_cannot_empty_a_player(tmp_path):
+    copy_example(tmp_path, hosts={"cinema": {"transport": "local"}})
+    (tmp_path / "films/first.mp4").unlink()
+    (tmp_path / "player").mkdir()
+    (tmp_path / "player/day.mp4").touch()
+    tasks = yaml.safe_load((EXAMPLE / "players.yml").read_text("utf-8"))["tasks"]
+    (films,) = (task for task in tasks if task["name"] == "Films")
+    films["sync"]["dest"] = str(tmp_path / "player")
+    (tmp_path / "films.yml").write_text(yaml.safe_dump({"tasks": [films]}))
+    outcome = preflight(tmp_path, "apply", "films.yml", "-t", "cinema")
+    assert outcome.code == 1
+    assert "has no files" in outcome.out
+    assert (tmp_path / "player/day.mp4").exists()
+
+
 def test_readme_creates_the_secrets_that_the_copy_has():
     readme = (EXAMPLE / "README.md").read_text("utf-8")
     assert re.findall(r"^preflight secret encrypt (\S+)", readme, re.M) == list(SECRETS)

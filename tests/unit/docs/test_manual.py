@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import re
+import shlex
 
+import pytest
 import yaml
 
-from tests.support.pages import PAGES, ROOT, blocks
+from preflight_tui.command.parser import parse
+from tests.support.command import preflight
+from tests.support.pages import PAGES, ROOT, blocks, commands
 
 DOCS = ROOT / "docs"
+GUIDES = [page for page in PAGES if page.startswith("docs/guides/")]
 
 
 def test_contents_list_every_page_once():
@@ -24,6 +29,25 @@ def test_excerpts_match_the_example_museum():
     for excerpt in excerpts:
         name, _, text = excerpt.removeprefix("# From ").partition("\n")
         assert text in (DOCS / "example" / name).read_text("utf-8")
+
+
+@pytest.mark.parametrize("page", [*GUIDES, "docs/example/README.md"])
+def test_commands_of_a_guide_have_valid_flags(page):
+    """This includes those that ``tests/e2e/manual/test_pages.py`` cannot run."""
+    for example in commands(page):
+        program, *argv = shlex.split(example.command.partition(" 2>")[0])
+        if program in ("preflight", "preflight-tui") and argv:
+            assert parse(argv, program).handler, example.command
+
+
+def test_settings_of_the_watch_guide_are_valid(tmp_path):
+    hosts = "inventory: {groups: {browsers: {}}, hosts: [{name: shop, transport: local}]}\n"
+    examples = blocks("docs/guides/watch.md", "yaml")
+    assert examples
+    for settings in examples:
+        (tmp_path / "preflight.yml").write_text(hosts + settings)
+        outcome = preflight(tmp_path, "inventory", "list")
+        assert outcome.code == 0, outcome.err
 
 
 def test_pages_for_users_have_at_most_52000_words():
