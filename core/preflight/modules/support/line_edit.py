@@ -38,6 +38,7 @@ _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
 _ANSIBLE_MARKER = "# {mark} ANSIBLE MANAGED BLOCK"
 _REGEX_SYNTAX = re.compile(r"^\^|[= ]\.[*+]|\\s[*+]")
+_REGEX_ANCHOR = re.compile(r"^\^|\$$|\.[*+]|\\[][sdb.]")
 _BLANKS = re.compile(r"[ \t]+")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
 _ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
@@ -137,6 +138,13 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             yield f"${dollar[1]} is written as text: {hint}"
 
     def _edit_lines(self, text: str, warnings: list[str]) -> str:
+        edited = self._edit_lines_once(text, warnings)
+        if edited != text and self._edit_lines_once(edited, []) != edited:
+            hint = "narrow the pattern, choose another anchor, or use block"
+            raise ValueError(f"would change again on every run: {hint}")
+        return edited
+
+    def _edit_lines_once(self, text: str, warnings: list[str]) -> str:
         lines: list[str] = _LINE.findall(text)
         if self.marker:
             self._set_block(lines)
@@ -236,8 +244,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if conditional:  # a setting of sshd that exists globally is meant globally
             sections.insert(0, range(conditional.start))
         stanza = self._stanza(lines)
-        active = [lines[index] for index in stanza if _is_active(lines[index])]
-        has_match = any(line in selected or self._equals(line) for line in active)
+        has_match = any(
+            self._equals(line) or (line in selected and _is_active(line))
+            for line in lines[stanza.start : stanza.stop]
+        )
         # An edit of the anchor itself would move the stanza for the next run.
         edits_anchor = any(matches(self.after or self.before, line) for line in selected)
         if has_match and not edits_anchor and self.match != "all":
@@ -372,7 +382,18 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             ]
             if found:
                 return self._pick(found)[0]
-        raise ValueError(f"has no line matching {anchor!r}")
+        raise ValueError(f"has no line matching {anchor!r}{self._anchor_hint(anchor)}")
+
+    def _anchor_hint(self, anchor: str) -> str:
+        """Explain an anchor that is written as for Ansible's insertafter or insertbefore."""
+        param = "after" if self.after else "before"
+        if anchor == "EOF":
+            return f": remove {param} to add the line at the end"
+        if anchor == "BOF":
+            return ": write before: '*' and match: first to add the line at the start"
+        if _REGEX_ANCHOR.search(anchor):
+            return f": only * is special in {param}, so write the whole line, as in 'exit *'"
+        return ""
 
     def _insert(self, lines: list[str], new_lines: list[str]) -> int:
         if self.after:

@@ -118,6 +118,42 @@ def test_edit_is_idempotent() -> None:
             assert edit.apply(once).content == once, (text, edit)
 
 
+def test_no_edit_changes_the_file_on_every_run() -> None:
+    """The lines are few, so that the line, the pattern and the anchor often match each other."""
+    lines = ["a=1", "a=2", "#a=1", "b=1", "[s]", "[t]", "host x", "host y"]
+    patterns = ["a=*", "*=1", "*", "host *", "[*", "#a=*", "[s]", "host x"]
+    rng = random.Random(7)
+    for _ in range(2_000):
+        text = "\n".join(rng.choices(lines, k=5)).encode()
+        anchor = {rng.choice(["after", "before"]): rng.choice(patterns)}
+        match = rng.choice([None, "first", "all"])
+        edit = LineEdit(line=rng.choice(lines), like=rng.choice(patterns), match=match, **anchor)
+        try:
+            once = edit.apply(text).content
+        except ValueError:
+            continue
+        assert edit.apply(once).content == once, (text, edit)
+
+
+def test_a_heading_after_a_heading_is_refused() -> None:
+    with pytest.raises(ValueError, match="would change again on every run"):
+        LineEdit(line="[t]", after="[s]").apply(b"[s]\na=1\n")
+
+
+def test_a_line_that_is_commented_out_satisfies_its_stanza() -> None:
+    edit = LineEdit(line="#a=1", like="a=*", after="host y")
+    once = edit.apply(b"host x\na=1\nhost y\na=1\n").content
+    assert edit.apply(once).content == once == b"host x\na=1\nhost y\n#a=1\n"
+
+
+@pytest.mark.parametrize("param", ["after", "before"])
+@pytest.mark.parametrize("anchor", ["^exit 0", r"\[all\]", "exit 0$", "exit.*", r"exit\s+0", "EOF"])
+def test_an_anchor_in_the_style_of_ansible_gets_a_hint(param: str, anchor: str) -> None:
+    hint = f"remove {param}" if anchor == "EOF" else rf"only \* is special in {param}"
+    with pytest.raises(ValueError, match=f"has no line matching .*{hint}"):
+        LineEdit(line="a", **{param: anchor}).apply(b"[all]\nexit 0\n")
+
+
 def test_asterisk_matches_any_text() -> None:
     assert matches("*", "x")
     assert matches("10.* films*", "  10.0.0.1   films lobby\n")
