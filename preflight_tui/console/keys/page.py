@@ -45,6 +45,8 @@ it in `~/.config/preflight-tui/theme`.
 
 ## Change a key
 
+<!-- help: rebind -->
+
 Write the id and your keys into `~/.config/preflight-tui/keys.toml`, or the same file under
 `$XDG_CONFIG_HOME`. This example changes `help`, `run.cancel` and `run.cancel_all`:
 

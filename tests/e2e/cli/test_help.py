@@ -16,9 +16,11 @@ from tests.support.pages import ROOT
 
 BEST_SECTIONS = {
     "autostart": "Actions for Linux › preflight/linux-browser",
+    "canary": "Roll out in waves",
     "cancel": "Runs: cancel, retry and look back › Cancel",
     "creates": "Built-in modules › archive",
     "csv": "Inventory › From a spreadsheet",
+    "email": "Watch the fleet and get alerts › Alerts",
     "encoding": "The project and preflight.yml › YAML and encoding",
     "exit codes": "Commands › Exit codes",
     "facts": "Facts",
@@ -26,6 +28,7 @@ BEST_SECTIONS = {
     "glossary": "How it works › Glossary",
     "install": "Install",
     "preflight.yml": "The project and preflight.yml",
+    "rebind": "Keys › Change a key",
     "review": "Review changes",
     "rollback": "Go back after a bad change",
     "shutdown": "Switch screens and machines off at night › Shut down",
