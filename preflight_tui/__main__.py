@@ -9,7 +9,7 @@ import sys
 if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # no traceback for Ctrl-C during imports
 
-gc.set_threshold(50_000)  # collecting during imports takes a tenth of the startup time
+gc.set_threshold(100_000)  # collecting during imports takes a tenth of the startup time
 
 from preflight_tui.command.main import run  # noqa: E402
 
