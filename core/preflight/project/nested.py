@@ -29,8 +29,12 @@ def texts_in(value: object) -> list[str]:
     if isinstance(value, str):
         return [value]
     texts: list[str] = []
-    for item in as_dict(value).values() or as_list(value):
-        texts += texts_in(item)
+    if isinstance(value, dict):
+        for item in cast("dict[str, object]", value).values():
+            texts += texts_in(item)
+    elif isinstance(value, list):
+        for item in cast("list[object]", value):
+            texts += texts_in(item)
     return texts
 
 

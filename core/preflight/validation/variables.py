@@ -100,6 +100,8 @@ def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Ite
 
     def unset(texts: Iterable[Text]) -> list[str]:
         suspects = [text for text in texts if _ANSIBLE_NAME.search(text.text)]
+        if not suspects:
+            return []
         names = (mentioned_names({}, suspects) or set[str]()) & VARIABLE_HINTS.keys()
         return sorted(n for n in names - registered if not any(n in plan.vars for plan in plans))
 

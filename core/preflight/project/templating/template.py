@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import closing
 from functools import lru_cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from preflight.errors import PreflightError
 from preflight.project.templating.scope import HEADER, Scope, has_template
@@ -87,7 +87,6 @@ def check_template_file(text: str, names: tuple[str, ...] = ()) -> tuple[int, st
     return parser.check_template_file(text, names)
 
 
-@lru_cache(maxsize=_CACHE_SIZE)
 def required_vars(
     text: str, *, condition: bool = False, names: tuple[str, ...] = (), file: bool = False
 ) -> frozenset[tuple[str, ...]]:
@@ -95,20 +94,12 @@ def required_vars(
 
     An invalid template requires none. With ``file``, the text is that of a template file.
     """
-    if not condition and "{{" not in text and not (file and _has_file_syntax(text)):
-        return frozenset()
-    from preflight.project.templating.parser import parse, parse_file
-    from preflight.project.templating.references import required_paths
-
     try:
-        if file:
-            return frozenset(required_paths(*parse_file(text, names)))
-        return frozenset(required_paths(parse(text, condition=condition, names=names)))
+        return _variables(text, names, condition=condition, file=file).required
     except PreflightError:
         return frozenset()
 
 
-@lru_cache(maxsize=_CACHE_SIZE)
 def mentioned_vars(
     text: str, *, condition: bool = False, names: tuple[str, ...] = (), file: bool = False
 ) -> frozenset[tuple[str, ...]]:
@@ -116,15 +107,29 @@ def mentioned_vars(
 
     With ``file``, the text is that of a template file.
     """
-    if "{{" not in text and not condition and not (file and _has_file_syntax(text)):
-        return frozenset()
-    from preflight.project.templating.parser import parse, parse_file
-    from preflight.project.templating.references import mentioned_paths
+    return _variables(text, names, condition=condition, file=file).mentioned
 
-    if not file:
-        return frozenset(mentioned_paths(parse(text, condition=condition, names=names)))
-    tree, bare = parse_file(text, names)
-    return frozenset((*mentioned_paths(tree), *((name,) for name in bare)))
+
+class _Variables(NamedTuple):
+    required: frozenset[tuple[str, ...]] = frozenset()
+    mentioned: frozenset[tuple[str, ...]] = frozenset()
+
+
+@lru_cache(maxsize=_CACHE_SIZE)
+def _variables(text: str, names: tuple[str, ...], *, condition: bool, file: bool) -> _Variables:
+    if not condition and "{{" not in text and not (file and _has_file_syntax(text)):
+        return _Variables()
+    from preflight.project.templating.parser import parse, parse_file
+    from preflight.project.templating.references import mentioned_paths, required_paths
+
+    if file:
+        tree, bare = parse_file(text, names)
+    else:
+        tree, bare = parse(text, condition=condition, names=names), frozenset[str]()
+    return _Variables(
+        required=frozenset(required_paths(tree, bare)),
+        mentioned=frozenset((*mentioned_paths(tree), *((name,) for name in bare))),
+    )
 
 
 def _has_file_syntax(text: str) -> bool:
