@@ -161,7 +161,7 @@ def main() -> None:
         if args.only in (None, "file"):
             bench.create(1, round(600 * args.scale))
             report("first file, no proxy", *bench.first_file(server.port), goal=1.3)
-            for cipher in ("default", "aes128-gcm@openssh.com"):
+            for cipher in ("aes256-gcm@openssh.com", "chacha20-poly1305@openssh.com"):
                 floor_s = bench.floor(round(600 * args.scale), cipher)
                 print(f"  asyncssh alone, {cipher}: {floor_s:.2f} s")
             report("unchanged file, 0 ms", *bench.unchanged("file", server.port), goal=3)
