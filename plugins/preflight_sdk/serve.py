@@ -115,7 +115,7 @@ def _end_process() -> None:
 
 def _print_usage(dispatcher: Dispatcher) -> None:
     sys.stderr.write(
-        f"{dispatcher.name} {dispatcher.version} is a plugin for Preflight.\n"
+        f"{dispatcher.name} {dispatcher.version} is a plugin for preflight.\n"
         "It is started by preflight, which speaks JSON-RPC with it over stdin and stdout;\n"
         f'use it in a playbook as "module: {dispatcher.name}".\n'
     )

@@ -20,11 +20,13 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "scenario", nargs="?", default="", metavar="SCENARIO", help="play a recorded run instead"
     )
-    parser.add_argument("--probe", type=float, metavar="SECONDS", help="end with a slow probe")
+    parser.add_argument(
+        "--probe", type=float, metavar="SECONDS", help="add a slow task, to try a cancel"
+    )
     parser.add_argument(
         "--probe-mode",
         choices=("polite", "late", "stubborn"),
-        help="the probe's response to a cancel",
+        help="how the slow task reacts to a cancel",
     )
     add_run_flags(parser)
 

@@ -47,7 +47,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--become",
         action="store_true",
-        help=f"run as root; sudo gets the variable {PASSWORD_VARIABLE} if it asks for one",
+        help=f"run as root; a password for sudo comes from the variable {PASSWORD_VARIABLE}",
     )
     add_secret_variable_flag(parser)
     add_run_flags(parser)

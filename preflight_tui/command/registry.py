@@ -28,15 +28,15 @@ _PLUGIN = {
     "info": Command("show a plugin's params and capabilities", "plugin.info"),
     "verify": Command("test a plugin against the protocol", "plugin.verify"),
     "new": Command("create a working plugin and its test", "plugin.new"),
-    "run": Command("make one check or apply with a plugin, for debugging", "plugin.run"),
-    "sdk": Command("print the folder that supplies the SDK to any Python", "plugin.sdk"),
+    "run": Command("run a plugin without a playbook, for debugging", "plugin.run"),
+    "sdk": Command("print the SDK's folder, for PYTHONPATH", "plugin.sdk"),
     "fetch": Command("download Git plugins and dependencies for offline use", "plugin.fetch"),
     "lock": Command("record the plugins' current checksums in plugins.lock", "plugin.lock"),
     "replay": Command("compare a plugin's responses with a wire trace", "plugin.replay"),
 }
 _IDENTITY = {
-    "generate": Command("generate an age identity", "secret.identity.generate"),
-    "recipient": Command("print an identity's public key", "secret.identity.recipient"),
+    "generate": Command("generate a private key", "secret.identity.generate"),
+    "recipient": Command("print the public key of a private key", "secret.identity.recipient"),
 }
 _SECRET = {
     "list": Command("list the secrets of the project", "secret.list"),
@@ -54,22 +54,24 @@ _BUNDLE = {"show": Command("show a bundle's contents and target", "bundle.show")
 GROUPS = {
     "get started": {
         "init": Command("create a small working project", "init"),
-        "demo": Command("run the built-in playbook on this machine", "demo"),
+        "demo": Command("try preflight safely on this machine", "demo"),
         "help": Command("search the manual", "help"),
     },
     "run playbooks": {
         "validate": Command("find errors in playbooks without contacting any target", "validate"),
-        "plan": Command("show the ordered tasks of each target, without contacting any", "plan"),
-        "check": Command("dry run of a playbook: check every task, change nothing", "check"),
+        "plan": Command("list each target's tasks in order, without contacting it", "plan"),
+        "check": Command("show what a playbook would change, and change nothing", "check"),
         "apply": Command("run a playbook: check every task and change what differs", "apply"),
-        "health": Command("run a playbook's health checks, change nothing", "health"),
+        "health": Command("run a playbook's health checks, and change nothing", "health"),
         "retry": Command("run the tasks that a past run did not complete", "retry"),
     },
     "follow runs": {
         "runs": Command("list past runs, newest first", "runs"),
         "attach": Command("open the console on a run in progress", "attach"),
         "replay": Command("show a past run again", "replay"),
-        "status": Command("show the last known state of targets, without contacting any", "status"),
+        "status": Command(
+            "show the last known status of targets, without contacting any", "status"
+        ),
         "state": Command("inspect what was last applied", subcommands=_STATE),
     },
     "work with targets": {
@@ -78,7 +80,7 @@ GROUPS = {
         "doctor": Command("diagnose a target's connection and prerequisites", "doctor"),
         "exec": Command("run one command on targets", "exec"),
         "screenshot": Command("capture the screens of targets", "screenshot"),
-        "watch": Command("check reachability, health and drift, and send alerts", "watch"),
+        "watch": Command("send alerts about offline, unhealthy and drifted targets", "watch"),
         "wake": Command("switch targets on with Wake-on-LAN", "wake"),
     },
     "work offline": {

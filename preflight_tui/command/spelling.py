@@ -51,7 +51,7 @@ _ANSIBLE_HINTS = {
     ("-i", "--inventory"): "the inventory is in preflight.yml, which can name Ansible's file",
     ("-f", "--forks"): "did you mean '--concurrency'?",
     ("-D", "--diff"): "'check' shows diffs, and so does 'apply -v'",
-    ("--syntax-check",): "'validate PLAYBOOK' checks a playbook without contacting a target",
+    ("--syntax-check",): "'validate PLAYBOOK' finds errors without contacting a target",
     ("--list-hosts", "--list-tags", "--list-tasks"): "'plan PLAYBOOK' lists targets and tasks",
     ("-b",): "write 'become: true' in the playbook",
     ("-K", "--ask-become-pass"): "write 'become: {password: secret:NAME}' in the playbook",

@@ -62,19 +62,19 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--python",
         type=Path,
         metavar="PATH",
-        help=f"add this Windows Python (zip or directory), the engine and {LAUNCHER_NAME}",
+        help=f"add this Windows Python (zip or directory), preflight.pyz and {LAUNCHER_NAME}",
     )
     parser.add_argument(
         "--engine-wheels",
         type=Path,
         metavar="DIR",
-        help="build the engine from these wheels, without downloading",
+        help="build preflight.pyz from these wheels, without downloading",
     )
     parser.add_argument(
         "--plugin-python",
         type=_python_version,
         metavar="3.N",
-        help="the targets' Python, for the dependencies of plugins (default: the engine's)",
+        help="the targets' Python, for plugins' dependencies (default: that of preflight.pyz)",
     )
     add_output_flags(parser)
 

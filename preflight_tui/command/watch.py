@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from preflight.watch.watcher import PassReport, Watcher
 
 _REMARKS = {
-    "up": "only the login is watched, since no playbook is meant for it: apply one",
+    "up": "it has no playbook, so only the login is watched: apply one",
     "not_set_up": "it has never answered and has no playbook, so it raises no alert",
 }
 
@@ -37,7 +37,7 @@ _REMARKS = {
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.epilog = (
-        "Exit codes of one pass: 0 all is well; 1 a target has a problem, or a message was not "
+        "Exit codes without --every: 0 all is well; 1 a target has a problem, or a message was not "
         "delivered; 2 usage or configuration error; 4 only drift; 130 stopped."
     )
     add = parser.add_argument
@@ -46,10 +46,10 @@ def add_arguments(parser: ArgumentParser) -> None:
         type=Path,
         nargs="*",
         metavar="PLAYBOOK",
-        help="check these playbooks (default: those that are meant for each target)",
+        help="check these playbooks (default: each target's own)",
     )
     add_target_flag(parser, "only these targets and groups, comma-separated; repeatable")
-    add("--every", type=duration, metavar="TIME", help="start a pass every TIME, such as 5m")
+    add("--every", type=duration, metavar="TIME", help="repeat at this interval, such as 5m")
     add(
         "--target-timeout",
         type=duration,
@@ -58,7 +58,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="give up on a target's check after TIME (default: 10m)",
     )
     add("--test-alerts", action="store_true", help="only send a test message to each destination")
-    add("-q", "--quiet", action="store_true", help="print only the watcher's own errors")
+    add("-q", "--quiet", action="store_true", help="print only errors of watch itself")
     add_concurrency_flag(parser)
     add_plugin_flags(parser)
     add_output_flags(parser)

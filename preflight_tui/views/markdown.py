@@ -39,7 +39,7 @@ def markdown(
         if not group.is_conditional
     ]
     if conditional := [group for group in groups if group.is_conditional]:
-        changes.append("\nThese have nothing to do now, but may have after earlier tasks:\n\n")
+        changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
         changes += [_conditional_item(group, name_of) for group in conditional]
     if changes and differences.health_checks:
         names = ", ".join(map(escape, differences.health_checks))

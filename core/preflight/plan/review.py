@@ -97,6 +97,6 @@ class Review(msgspec.Struct, frozen=True, kw_only=True):
         if version == 1:
             unbound = "script files, secrets, plugins, become, or tasks whose check failed"
         return [
-            f"this review was saved by an older version and cannot bind {unbound}; "
+            f"this review was saved by an older version and does not cover {unbound}; "
             "run check --save again to cover them"
         ]

@@ -113,7 +113,7 @@ def rollout_warnings(plan: RolloutPlan, *, has_health: bool, is_retry: bool) -> 
             warnings.append(f"the wave {wave.name!r} has no target: one other target goes first")
     if not has_health and (plan.soak_ms or len(plan.waves) > 1):
         warnings.append(
-            "nothing is being proved, except that the tasks succeed: "
+            "without health checks, a wave passes if its tasks succeed: "
             "add 'health' to check the targets after each wave"
         )
     return warnings

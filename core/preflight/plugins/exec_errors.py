@@ -74,7 +74,7 @@ def describe_start_error(exc: OSError, path: Path) -> str:
             f"{path} can't be started: save it without a byte order mark, which hides its #! line"
         )
     if exc.errno == errno.ENOEXEC:
-        return f"{path} can't run on this machine: built for another platform, or no #! line"
+        return f"{path} can't run on the controller: built for another platform, or no #! line"
     if is_busy(exc):
         return f"{path} is still being written: retry when the build or copy has finished"
     return f"{path} can't be started: {exc.strerror or exc}"

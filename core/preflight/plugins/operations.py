@@ -180,7 +180,7 @@ class OperationServer:
         """Reject an operation from a plugin that is being inspected and has no target."""
         known = request.method in METHODS
         code = NO_TARGET if known else METHOD_NOT_FOUND
-        message = "no target is bound" if known else "unknown method"
+        message = "there is no target" if known else "unknown method"
         self._send_error(request.id, code, f"{request.method}: {message}")
 
     def cancel(self, id: Id) -> str:
@@ -226,7 +226,7 @@ class OperationServer:
             self._send_error(request.id, CANCELLED, f"{request.method} was cancelled")
         except Exception as exc:  # a bug in one operation must not fail the whole target
             self._on_bug(exc)
-            message = f"{request.method}: internal host error: {exc}"
+            message = f"{request.method}: internal error in preflight: {exc}"
             self._send_error(request.id, INTERNAL_ERROR, message)
         finally:
             self._ops.remove(op)

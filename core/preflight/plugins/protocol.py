@@ -289,7 +289,7 @@ def _negotiate_version(response: dict[str, object], path: str, versions: tuple[i
     lowest = response.get("min_protocol_version", highest)
     if highest is None:
         raise _protocol_error(
-            f"{path} reported no protocol version (this host supports {low} to {high}); "
+            f"{path} reported no protocol version (preflight supports {low} to {high}); "
             "rebuild the plugin with an SDK for protocol 2"
         )
     if not is_int(highest) or not is_int(lowest):
@@ -300,9 +300,9 @@ def _negotiate_version(response: dict[str, object], path: str, versions: tuple[i
             f"{path} reported a malformed range: protocol versions {lowest} to {highest}"
         )
     if lowest > high or highest < low:
-        hint = "upgrade host" if lowest > high else "rebuild the plugin with a newer SDK"
+        hint = "upgrade preflight" if lowest > high else "rebuild the plugin with a newer SDK"
         message = (
-            f"{path} supports protocol {lowest} to {highest}, this host {low} to {high}: "
+            f"{path} supports protocol {lowest} to {highest}, preflight {low} to {high}: "
             f"no common version; {hint}"
         )
         if lowest <= LATER_VERSIONS[0] <= highest:

@@ -85,7 +85,7 @@ class TargetStatus(msgspec.Struct, frozen=True):
             if health.at < self.sighting.moved_at:
                 reason = "it was checked at another address"
             elif health.verdict == "healthy" and health.playbook in new_checks:
-                reason = f"a new check has never run: {new_checks[health.playbook]}"
+                reason = f"a new health check has not run yet: {new_checks[health.playbook]}"
             verdicts.append(replace(health, verdict="unknown", reason=reason) if reason else health)
         return verdicts
 

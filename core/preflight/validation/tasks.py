@@ -165,7 +165,7 @@ def missing_keys(plans: Sequence[TargetPlan]) -> list[Problem]:
             if key and "\n" not in key.strip() and not key.startswith(REFERENCE):
                 names.setdefault(key, []).append(plan.host.name)
     return [
-        Problem(f"the private_key {key} of {', '.join(hosts[:5])} was not found on this machine")
+        Problem(f"the private_key {key} of {', '.join(hosts[:5])} was not found on the controller")
         for key, hosts in names.items()
         if not os.path.isfile(expand_user(key))
     ]
@@ -201,7 +201,7 @@ def _source_error(module: str, param: str, source: str, path: Path) -> str:
         hint = (
             "copy a single file with 'file'" if is_file else f"looked for {path}{case_hint(path)}"
         )
-        return f"{source!r} is not a folder on this machine; {hint}"
+        return f"{source!r} is not a folder on the controller; {hint}"
     if is_file:
         if param == "src" or os.path.getsize(path) <= MAX_FILE_BYTES:  # src is streamed
             return ""
@@ -211,7 +211,7 @@ def _source_error(module: str, param: str, source: str, path: Path) -> str:
     if os.path.isdir(path) or "*" in source:
         hint = "list each file with for_each, or copy a folder with 'sync'"
         return f"{source!r} is not a single file: {hint}"
-    return f"{source!r} was not found on this machine; looked for {path}{case_hint(path)}"
+    return f"{source!r} was not found on the controller; looked for {path}{case_hint(path)}"
 
 
 def _missing_sources(task: TaskSpec, playbook: Path) -> Iterator[Problem]:

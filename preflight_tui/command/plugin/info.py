@@ -53,7 +53,7 @@ def _print_details(inspection: Inspection) -> None:
         lines += [
             ("version", handshake.version),
             ("protocol", str(handshake.protocol_version)),
-            ("host offers", ", ".join(capabilities.host) or "none"),
+            ("preflight offers", ", ".join(capabilities.host) or "none"),
             ("plugin offers", ", ".join(capabilities.plugin) or "none"),
             ("negotiated", ", ".join(capabilities.negotiated) or "none"),
             ("message limit", f"{handshake.max_message_bytes} bytes"),

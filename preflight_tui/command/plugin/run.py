@@ -46,9 +46,9 @@ def add_arguments(parser: ArgumentParser) -> None:
     add(
         "--become",
         action="store_true",
-        help=f"run the plugin's operations as root; sudo gets the variable {PASSWORD_VARIABLE}",
+        help=f"act as root; a password for sudo comes from the variable {PASSWORD_VARIABLE}",
     )
-    add_target_flag(parser, "one target (default: this machine)")
+    add_target_flag(parser, "one target (default: the controller)")
     add_variable_flags(parser)
     add_plugin_flags(parser)
     add_run_flags(parser)

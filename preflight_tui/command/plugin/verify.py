@@ -51,15 +51,15 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--answers", metavar="FILE|JSON", help="script results for the in-memory target"
     )
     parser.add_argument(
-        "--local", action="store_true", help="let the plugin make real changes on this machine"
+        "--local", action="store_true", help="let the plugin make real changes on the controller"
     )
     parser.add_argument(
         "--reset",
         metavar="SCRIPT",
-        help="with --local: script that undoes the change before each run",
+        help="with --local: script that undoes the change before each test",
     )
     parser.add_argument(
-        "--look", metavar="SCRIPT", help="with --local: script that prints the state to compare"
+        "--look", metavar="SCRIPT", help="with --local: script that prints what to compare"
     )
     parser.add_argument(
         "--strict", action="store_true", help="fail if the effect on the target could not be tested"

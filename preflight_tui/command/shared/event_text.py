@@ -227,7 +227,9 @@ class TextView:
     def _rollout(self, event: WaveChanged | TargetJudged | RolloutChanged) -> None:
         match event:
             case WaveChanged(state="passed") if not event.targets:
-                self._write_event(event, f"wave {event.wave} ended without proof")
+                self._write_event(
+                    event, f"wave {event.wave} ended, but no target has proved the change"
+                )
             case WaveChanged(state="passed"):
                 self._write_event(event, f"wave {event.wave} ", ("passed", "ok"))
             case WaveChanged():
@@ -251,7 +253,7 @@ class TextView:
             return
         label = {"before": "health before: ", "after": "health: ", "soak": "soak: "}[event.phase]
         if event.verdict is None:
-            self._write_event(event, label, "no check passed or failed")
+            self._write_event(event, label, "no health check passed or failed")
         elif event.verdict == "healthy":
             self._write_event(event, label, ("healthy", "healthy"))
         else:

@@ -80,7 +80,7 @@ def add_secret_variable_flag(parser: ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="K=@FILE",
-        help="set a masked variable: K=@FILE, K=V, or K alone to be prompted; repeatable",
+        help="set a secret variable: K=@FILE, K=V, or just K to be asked; repeatable",
     )
 
 
@@ -138,7 +138,7 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         "--checksum",
         action="store_true",
         default=None,
-        help="reread all files instead of reusing the digests of unchanged ones",
+        help="read all files again, even if their size and time are unchanged",
     )
     add(
         "--if-busy",
@@ -190,7 +190,7 @@ def add_rollout_flags(parser: ArgumentParser) -> None:
         "--max-failed",
         type=_checked_by(PARSERS["max_failed"]),
         metavar="N",
-        help="halt the waves when more than N targets, or N%%, have failed (default: 0)",
+        help="halt the rollout when more than N targets, or N%%, have failed (default: 0)",
     )
 
 
@@ -214,7 +214,7 @@ def add_bundle_flags(parser: ArgumentParser) -> None:
         "--secret-identity",
         default="",
         metavar="FILE",
-        help="age identity for the bundle's secrets",
+        help="private key for the bundle's secrets",
     )
 
 

@@ -209,7 +209,7 @@ def test_errors_on_every_target_prevent_the_run(project: Path) -> None:
     errors = refused.err.splitlines()
     fragments = (
         "bannr",
-        "src 'logo.png' was not found on this machine; looked for /",
+        "src 'logo.png' was not found on the controller; looked for /",
         "path",
         "pth",
         "vars.typpo",
@@ -293,7 +293,7 @@ def test_plugin_list_and_info_show_the_handshake(project: Path) -> None:
     assert {entry["status"] for entry in plugins.values()} == {"ready"}
     entry = preflight(project, "plugin", "info", "marker_file", *argv[:3])
     assert entry.code == 0
-    for fragment in ("status           ready", "host offers      preflight", "negotiated"):
+    for fragment in ("status           ready", "preflight offers preflight", "negotiated"):
         assert fragment in entry.out
 
 

@@ -89,7 +89,7 @@ def test_selection(project: Path, text: str, selectors: list[str], expected: str
     [
         ("\ntargets: loby", [], "play.yml:2: at /targets: unknown target or group 'loby'; did you"),
         ("targets: 'lobby:!a'", [], "combine names as in 'lobby*,!lobby-2'"),
-        ("targets: spare", [], "no host is among these targets"),
+        ("targets: spare", [], "this selects no target"),
         ("targets: []", [], "is empty"),
         ("targets: ''", [], "is empty"),
         ("targets:", [], "got no value"),

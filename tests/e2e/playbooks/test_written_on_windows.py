@@ -66,6 +66,6 @@ def test_leading_tilde_in_a_file_name_is_not_expanded(tmp_path: Path) -> None:
     )
     result = preflight(tmp_path, "validate", "play.yml")
     assert result.code == 2
-    assert "the private_key ~nobody-here/key of a was not found on this machine" in result.err
-    assert "src '~other.txt' was not found on this machine" in result.err
+    assert "the private_key ~nobody-here/key of a was not found on the controller" in result.err
+    assert "src '~other.txt' was not found on the controller" in result.err
     assert "~draft" not in result.err

@@ -188,7 +188,7 @@ def test_only_fingerprints_with_secrets_depend_on_the_key(site):
         shutil.rmtree(site.folder / ".preflight")
     first, second = (set(tasks["secret"].split(".")[:3]) for tasks in fingerprints)
     assert first.isdisjoint(second)
-    assert "reviewed under another key" in apply(site, code=3)
+    assert "reviewed with another key" in apply(site, code=3)
     assert (site.read("plain"), site.read("out")) == ("", None)
 
 

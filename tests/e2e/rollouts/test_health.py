@@ -63,7 +63,7 @@ def test_workers_evaluate_health(site):
 
 def test_a_loop_without_items_gives_no_verdict(site):
     site.playbook(health=[{"for_each": "{{ parts }}", **sh("false")}], vars={"parts": []})
-    assert "here health: no check passed or failed" in site.run("health", "site.yml")
+    assert "here health: no health check passed or failed" in site.run("health", "site.yml")
 
 
 def test_an_undecided_item_does_not_hide_an_unhealthy_one(site):
@@ -102,7 +102,7 @@ def test_validation_refuses_changes(site):
     checks = {
         "file would change the target": WRITE,
         "reboot would change the target": {"module": "reboot", "params": {}},
-        "'creates' guards a change": sh("touch x", creates="x"),
+        "'creates' is for commands that make a change": sh("touch x", creates="x"),
         "move the command to 'tasks'": {**sh("true"), "read_only": False},
         "never changes anything": {**sh("true"), "changed_when": True},
         "its task 'Cure'": {"uses": "fix"},

@@ -120,7 +120,7 @@ def test_after_a_failure_and_retry(site: Site) -> None:
     if done.code == 0:
         site.assert_like_plain_apply()
     else:  # allowed only if a task after the gate needs a reading from before it
-        assert "is not what the retried run found" in done.out, site.playbook + done.out
+        assert "changed since the earlier run read it" in done.out, site.playbook + done.out
         names = [task["name"] for task in site.tasks]
         before, after = site.tasks[: names.index("gate")], site.tasks[names.index("gate") :]
         readings = [task["register"] for task in before if "register" in task]

@@ -28,7 +28,7 @@ def site(tmp_path):
 
 def test_old_review_applies_with_a_warning(site):
     output = site.run("apply", "--reviewed", "seen.json")
-    assert "cannot bind script files, secrets" in output
+    assert "does not cover script files, secrets" in output
     assert "9 changed" in output
     assert site.read("out/private") == "pin=example-pin"
 
@@ -47,7 +47,7 @@ def test_review_of_version_2_applies_and_refuses_other_changes(tmp_path, edited)
     if edited:
         site.write(edited, "edited")
     output = site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
-    assert "cannot bind conditions or the login" in output
+    assert "does not cover conditions or the login" in output
     assert ("not-as-reviewed" if edited else "12 changed") in output
 
 

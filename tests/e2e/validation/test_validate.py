@@ -51,7 +51,7 @@ def test_all_problems_are_reported_in_one_run(tmp_path: Path) -> None:
         "play.yml:5: task 'four': vars.missing is not defined",
         "dependency cycle: five -> six -> five",
         "-e 'x' is not KEY=VALUE",
-        "the private_key ~/.ssh/gone of a was not found on this machine",
+        "the private_key ~/.ssh/gone of a was not found on the controller",
         "play.yml:8: task 'seven': cannot run on here: reboot would stop preflight itself",
         "play.yml:9: task 'eight': cannot run on kiosk: "
         "system_package does not work on windows-powersh",

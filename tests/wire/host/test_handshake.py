@@ -134,7 +134,10 @@ async def test_keeps_a_line_sent_with_the_handshake(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("members", "expected"),
     [
-        ({"protocol_version": 9, "min_protocol_version": 8}, ("8 to 9", "2 to 2", "upgrade host")),
+        (
+            {"protocol_version": 9, "min_protocol_version": 8},
+            ("8 to 9", "2 to 2", "upgrade preflight"),
+        ),
         ({"protocol_version": 1, "min_protocol_version": 1}, ("1 to 1", "2 to 2", "rebuild")),
         (
             {"protocol_version": None, "min_protocol_version": None},

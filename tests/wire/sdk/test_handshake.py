@@ -217,7 +217,7 @@ def test_prints_usage_on_a_terminal(plugin_env: dict[str, str]) -> None:
         os.close(terminal)
     assert completed.returncode == 2
     assert completed.stdout == b""
-    assert b"marker_file 1.0.0 is a plugin for Preflight" in completed.stderr
+    assert b"marker_file 1.0.0 is a plugin for preflight" in completed.stderr
 
 
 def test_exits_with_0_on_empty_stdin(plugin_env: dict[str, str]) -> None:

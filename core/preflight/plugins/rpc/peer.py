@@ -225,7 +225,9 @@ class Peer:
             except Exception as exc:  # a bug in one callback must not lose later messages
                 self._handler.on_bug(exc)
                 if isinstance(message, Request):
-                    self.send_error(message.id, INTERNAL_ERROR, f"internal host error: {exc}")
+                    self.send_error(
+                        message.id, INTERNAL_ERROR, f"internal error in preflight: {exc}"
+                    )
 
     def _handle(self, message: Incoming) -> None:
         handler = self._handler

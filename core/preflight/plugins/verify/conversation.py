@@ -291,7 +291,7 @@ class Conversation:
             return None
         self.log.add("<", raw)
         if self._limit and len(raw) > self._limit:
-            message = f"a frame of {len(raw)} bytes exceeds the host's limit of {self._limit}"
+            message = f"a frame of {len(raw)} bytes exceeds the agreed limit of {self._limit}"
             self._record_violation("V2-OV-03", message)
         try:
             value: object = json.loads(raw)

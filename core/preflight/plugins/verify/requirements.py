@@ -75,11 +75,11 @@ REQUIREMENTS: tuple[Requirement, ...] = (
     _rule("V2-HS-02", "3", "the result's version range includes 2"),
     _rule("V2-HS-03", "3", "the reported name matches the file name"),
     _rule("V2-HS-04", "2", "version, capabilities and max_message_bytes have the correct types"),
-    _rule("V2-HS-05", "3", "a host that supports only version 9 is refused with -32010"),
+    _rule("V2-HS-05", "3", "an offer of only version 9 is refused with -32010"),
     _rule(
         "V2-HS-06",
         "1",
-        "unknown members and unknown capabilities of the host are ignored",
+        "unknown members and unknown capabilities in initialize are ignored",
         after=LIVENESS_ID,
     ),
     _rule(
@@ -158,7 +158,7 @@ REQUIREMENTS: tuple[Requirement, ...] = (
     _rule(
         "V2-OV-03",
         "1",
-        "no frame is larger than the host's max_message_bytes",
+        "no frame is larger than preflight's max_message_bytes",
         "stated",
         "params",
         after=BASELINE_ID,

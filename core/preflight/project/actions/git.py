@@ -74,7 +74,7 @@ class Git:
                     stdout=out,
                 )
             except FileNotFoundError as exc:
-                raise GitError("git is not installed on this machine") from exc
+                raise GitError("git is not installed on the controller") from exc
             try:
                 stderr = self._read_stderr(process)
             except BaseException:

@@ -92,6 +92,6 @@ def cache_problem(remote: Remote, commit: str) -> str:
     """Return why the cached files cannot be used, or an empty string if they can."""
     folder = remote.folder(commit)
     if not os.path.isdir(folder):
-        return f"is pinned to {commit[:12]}, which is not on this machine yet"
+        return f"is pinned to {commit[:12]}, which has not been fetched yet"
     mismatch = difference(folder, commit, remote.path)
     return f"differs from the pinned commit: {mismatch}" if mismatch else ""

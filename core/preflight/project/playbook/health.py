@@ -25,7 +25,9 @@ def health_error(task: TaskSpec, builtins: Builtins) -> str:
     builtin = builtins.get(task.module)
     if builtin is not None and builtin.is_command:
         if guard := next((name for name in _GUARDS if name in task.params), ""):
-            return f"{guard!r} guards a change, and a health check must not make one: remove it"
+            return (
+                f"{guard!r} is for commands that make a change, not for a health check: remove it"
+            )
         if not task.read_only:
             return (
                 "a health check must not change the target: move the command to 'tasks', "

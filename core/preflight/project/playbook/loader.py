@@ -342,7 +342,7 @@ def _read_targets(reader: StepReader, document: Mapping[str, object]) -> list[st
     reader.reject_templates(("targets",), value)
     # Like an empty -t, a list that was emptied must not select every machine.
     if isinstance(value, str | list) and not (names and all(map(split_names, names))):
-        reader.add_error(("targets",), "is empty: name groups or hosts, or write 'targets: all'")
+        reader.add_error(("targets",), "is empty: name groups or targets, or write 'targets: all'")
     return [name for name in names if split_names(name) and "{{" not in name]
 
 

@@ -47,7 +47,7 @@ class PlaybookTargets:
         hosts = self._hosts()
         location = next(file for file in reversed(self._playbook.files) if file.targets)
         if not hosts:
-            message = "no host is among these targets: add one to the inventory or its group"
+            message = "this selects no target: add a host to the inventory or to the group"
             raise ConfigError([location.problem(message)])
         names = split_selectors(selectors)
         selection = parse_selection(self._project, names)

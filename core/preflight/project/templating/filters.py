@@ -464,7 +464,7 @@ TESTS: Mapping[str, object] = {
     "version": _is_version,
 }
 
-_DIFFERS_EACH_RUN = "a value that differs in each run never converges: set a variable for each host"
+_DIFFERS_EACH_RUN = "such a value would cause a change in every run: set a variable for each target"
 _NO_LOOKUPS = (
     "send a file with 'src' or 'content_template', read a password with secret('NAME'), "
     "and pass other values with -e"

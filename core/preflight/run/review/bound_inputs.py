@@ -179,7 +179,7 @@ async def _plugin_digests(
         digests.append(value_digest(own_files))
     elif own_files:
         warn(
-            "this review was saved by an older version and cannot bind the modules of "
+            "this review was saved by an older version and does not cover the modules of "
             f"plugin {inputs.spec.module}; run check --save again to cover them"
         )
     return digests

@@ -394,7 +394,7 @@ class TaskReview:
         if item.deleted:
             raise unseen_deletion(item.deleted)
         if changes and item.replaced:
-            raise not_as_reviewed(f"{item.replaced} exists, and the review could not name it")
+            raise not_as_reviewed(f"{item.replaced} would be replaced, but was not in the review")
 
     def _differs(self) -> ReviewError:
         """Name the task's paths. A fingerprint cannot tell which of them differs."""
@@ -437,8 +437,8 @@ class TaskReview:
         if expected.key_id not in keys:
             raise ReviewError(
                 Reason.NOT_AS_REVIEWED,
-                "its private data was reviewed under another key: use the age identity or the "
-                f".preflight/state/key that the check used, or {CHECK_AGAIN}",
+                "its secrets or hidden diffs were reviewed with another key: use the private "
+                f"key or the .preflight/state/key that the check used, or {CHECK_AGAIN}",
             )
         key, bound = keys[expected.key_id], self._bound
         rehearsed = self._target.rehearsed.get(self._key)

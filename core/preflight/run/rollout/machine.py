@@ -414,7 +414,7 @@ class RolloutMachine:
         if first.name not in self._announced_trials:
             self._announced_trials.add(first.name)
             summary = (
-                f"{first.name} goes first: no earlier target has proved {task!r} "
+                f"{first.name} goes first: {task!r} has not yet been tried "
                 "with these values and health checks"
             )
             self._emit(Diagnostic(level="info", summary=summary))

@@ -40,8 +40,8 @@ from preflight.run.task.task_run import TaskRun, resolve_task
 
 _DIFFERS = Unavailable(
     Reason.NOT_RESUMABLE,
-    "is not what the retried run found before its own changes, so a retry cannot tell what this "
-    "task should do: see on the target whether its work is done, then use apply",
+    "has changed since the earlier run read it, so a retry cannot tell what this task should do: "
+    "see on the target whether its work is done, then use apply",
 )
 
 

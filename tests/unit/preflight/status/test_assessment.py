@@ -304,7 +304,7 @@ async def test_healthy_does_not_cover_a_check_that_never_ran(site):
     assert (await site.status()).verdict == "healthy"
     site.playbook(NOTE, health=[FINE, FINE | {"name": "New"}])
     assert await site.verdict() == ("unknown", [], {})
-    assert "a new check has never run: New" in reason_for(await site.status(), 0)
+    assert "a new health check has not run yet: New" in reason_for(await site.status(), 0)
 
 
 @pytest.mark.parametrize("had_verdict", [False, True])

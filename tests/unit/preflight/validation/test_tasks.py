@@ -57,7 +57,7 @@ vars:
         ("file: {dest: '{{ vars.slash }}'}", "dest '/x/' names a folder"),
         (
             "file: {dest: /x, src: '{{ vars.gone }}'}",
-            "src 'nope.txt' was not found on this machine",
+            "src 'nope.txt' was not found on the controller",
         ),
         ("file: {dest: '{{ item }}'}, for_each: [/x/, /y]", "dest '/x/' names a folder"),
         ("service: {name: x, state: '{{ vars.mode }}'}", "state must be one of "),

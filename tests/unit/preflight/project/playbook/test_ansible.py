@@ -80,7 +80,7 @@ def test_hints_for_variables_have_values(tmp_path):
         ("ufw: {state: enabled}", "args: [--force, enable]"),
         ("shell: {cmd: reboot}, async: 1", "use the module 'reboot'"),
         ("debug: {msg: \"{{ lookup('file', 'a') }}\"}", "send a file with 'src'"),
-        ("debug: {msg: '{{ 60 | random }}'}", "never converges"),
+        ("debug: {msg: '{{ 60 | random }}'}", "a change in every run"),
         ("debug: {msg: '{{ 1 | password_hash }}'}", "password: secret:NAME"),
         ("debug: {msg: '{{ 1 | version(2) }}'}", "write A is version"),
         ("mount: {path: a}", "has no equivalent"),

@@ -378,7 +378,7 @@ def test_warns_if_the_first_wave_is_empty_or_nothing_is_proved(project):
     plan = plan_waves(RolloutOptions(waves="lobby,rest"), project, ["k0", "k1"], ())
     empty, unproved = rollout_warnings(plan, has_health=False, is_retry=False)
     assert "'lobby' has no target" in empty
-    assert "nothing is being proved" in unproved
+    assert "a wave passes if its tasks succeed" in unproved
 
 
 @pytest.mark.parametrize("concurrency", [1, 32])

@@ -341,7 +341,7 @@ def test_the_target_that_goes_first_is_named_once():
     for name in "bcd":
         rollout.begin(name, "film")
     (note,) = rollout.told(Diagnostic)
-    assert note.summary.startswith("b goes first: no earlier target has proved 'Task'")
+    assert note.summary.startswith("b goes first: 'Task' has not yet been tried")
 
 
 def test_a_soak_ends_early_if_all_its_targets_have_failed():

@@ -264,7 +264,7 @@ def test_verbose_streams_output() -> None:
         ),
         (Diagnostic(ts=TS, level="error", summary="s", detail="d"), "error: s"),
         (WaveChanged(ts=TS, wave=1, name="1", state="passed", targets=["web"]), "wave 1 passed"),
-        (WaveChanged(ts=TS, wave=1, name="1", state="passed", targets=[]), "ended without proof"),
+        (WaveChanged(ts=TS, wave=1, name="1", state="passed", targets=[]), "no target has proved"),
     ],
 )
 def test_other_events_are_printed(event: Event, expected: str) -> None:
