@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from preflight import __version__
 from preflight.control import RunControl
 from preflight.engine.preparation import Prepared
-from preflight.engine.run_config import RunConfig, basis_digests, plugin_digests, task_guards
+from preflight.engine.run_config import RunConfig, basis_digests, guard_paths, plugin_digests
 from preflight.errors import ConfigError
 from preflight.events import Event, debug_log
 from preflight.events.bus import Bus, Sink
@@ -211,7 +211,7 @@ class Engine:
             prepared.playbook_name,
             prepared.playbook.tasks,
             Digests(key),
-            guards=task_guards(prepared),
+            guard_paths=guard_paths(prepared),
             run_id=self.run_id,
             is_active=lambda run_id: run_id != self.run_id and is_listening(runs / run_id),
             emit=self.bus.emit,

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from preflight.control import RunControl
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
-from preflight.interfaces.effects import Guard, Touch
+from preflight.interfaces.effects import GuardPath, Touch
 from preflight.interfaces.module import Args, Module, Requirements, TaskContext
 from preflight.interfaces.sources import DIGESTS, source_digest
 from preflight.interfaces.transfers import Transfers
@@ -152,12 +152,12 @@ def plugin_digests(prepared: Prepared) -> dict[str, str]:
     return {name: _plugin_digest(path)[:16] for name, path in paths.items() if path is not None}
 
 
-def task_guards(prepared: Prepared) -> dict[str, Guard]:
-    """Return the guards of a playbook's tasks as they are written, by key."""
+def guard_paths(prepared: Prepared) -> dict[str, GuardPath]:
+    """Return the guard paths of a playbook's tasks as they are written, by key."""
     inputs_of = cache(partial(module_inputs, discovery=prepared.discovery, configs={}))
-    guards: dict[str, Guard] = {}
+    guards: dict[str, GuardPath] = {}
     for task in prepared.playbook.tasks:
-        if (guard := inputs_of(task.module).effects(task.params).guard) is not None:
+        if (guard := inputs_of(task.module).effects(task.params).guard_path) is not None:
             guards[task.key] = guard
     return guards
 

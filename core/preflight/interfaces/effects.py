@@ -86,7 +86,7 @@ class Claim(NamedTuple):
     partial: bool = False
 
 
-class Guard(NamedTuple):
+class GuardPath(NamedTuple):
     """A ``path`` whose existence shows that a task is done, unless the task was interrupted.
 
     A relative one also depends on the other fields. State files hold digests of all three.
@@ -104,7 +104,7 @@ class Effects(NamedTuple):
     reach: Reach = "declared"
     claims: tuple[Claim, ...] | None = None
     """The values that it sets, or ``None`` if its module can never tell, as for a command."""
-    guard: Guard | None = None
+    guard_path: GuardPath | None = None
     start_folder: str = ""
     """The folder in which its command runs, if it names one."""
     shares_file: bool = False

@@ -80,7 +80,7 @@ from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import (
     claims_on,
     excludes,
-    guard_of,
+    guard_path_of,
     path_in,
     with_permissions,
 )
@@ -511,7 +511,7 @@ def _effects(args: Args) -> Effects:
         + on_path("reads", args.get("remote_src"))
         + on_path("tests", path_in(dest, args.get("creates")))
     )
-    return Effects(touches, claims=claims_on(args, "path", "dest"), guard=guard_of(args))
+    return Effects(touches, claims=claims_on(args, "path", "dest"), guard_path=guard_path_of(args))
 
 
 def _intent(args: Args) -> str:

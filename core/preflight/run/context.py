@@ -72,12 +72,12 @@ class StateStore(Protocol):
         """Durably record that ``task`` is about to make a change, if a later run must know.
 
         ``items`` holds the digests of the loop items that need one, by index, and ``paths`` those
-        of their guards. Return the problem if that could not be saved,
+        of their guard paths. Return the problem if that could not be saved,
         which forbids the change, and otherwise an empty string.
         """
         ...
 
-    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
+    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         """Take over the triggers that earlier runs left a handler; return ``None`` if not due.
 
         The result maps the causes in those runs to the digests of their changed loop items.

@@ -150,7 +150,7 @@ def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) 
 
 
 def _it_changes_every_time(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """A command without a guard or a test is pending again as soon as it has run."""
+    """A command without a guard is pending again as soon as it has run."""
     if entry.was_applied and always_changes(task.inputs):
         return found._replace(is_pending=True)
     return None

@@ -26,7 +26,7 @@ Method: TypeAlias = Literal[
     "take_turn",
     "end_turn",
     "before_change",
-    "claim",
+    "adopt",
     "unfinished",
 ]
 

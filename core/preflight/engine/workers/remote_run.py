@@ -150,8 +150,8 @@ class RemoteTargetRun(TargetRun):
                 self._allowed_to_change.add(call.task)
                 items, paths = dict(call.items), dict(call.paths)
                 return await state.before_change(self._name, call.task, items, paths)
-            case "claim" if state:
-                return await state.claim(self._name, call.task)
+            case "adopt" if state:
+                return await state.adopt(self._name, call.task)
             case "unfinished" if state:
                 return await state.unfinished(self._name)
             case _:

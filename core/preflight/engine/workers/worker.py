@@ -155,8 +155,8 @@ class _MainProcess:
         )
         return str(await self._ask(call) or "")
 
-    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
-        return cast("dict[str, list[str]] | None", await self.call("claim", target, handler))
+    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
+        return cast("dict[str, list[str]] | None", await self.call("adopt", target, handler))
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
         return msgspec.convert(await self.call("unfinished", target), dict[str, PartialApply])

@@ -13,7 +13,7 @@ from preflight.interfaces.effects import (
     READS_EVERYTHING,
     Claim,
     Effects,
-    Guard,
+    GuardPath,
     Touch,
     on_path,
     undeclared,
@@ -56,11 +56,11 @@ def path_in(folder: object, path: object) -> str:
     return posixpath.join(folder, path)
 
 
-def guard_of(args: Args) -> Guard | None:
-    """Return the guard of a task with ``creates``."""
+def guard_path_of(args: Args) -> GuardPath | None:
+    """Return the guard path of a task with ``creates``."""
     if "creates" not in args:
         return None
-    return Guard(args["creates"], args.get("working_dir"), args.get("dest"))
+    return GuardPath(args["creates"], args.get("working_dir"), args.get("dest"))
 
 
 def command_effects(args: Args, *tests: str) -> Effects:
@@ -73,12 +73,12 @@ def command_effects(args: Args, *tests: str) -> Effects:
     else:
         effects = Effects(reach="action")
     start_folder = folder if isinstance(folder, str) else ""
-    return effects._replace(guard=guard_of(args), start_folder=start_folder)
+    return effects._replace(guard_path=guard_path_of(args), start_folder=start_folder)
 
 
 def plugin_effects(args: Args) -> Effects:
     """A plugin declares nothing. If it has ``creates``, that is taken to mean what it does here."""
-    return undeclared(args)._replace(guard=guard_of(args))
+    return undeclared(args)._replace(guard_path=guard_path_of(args))
 
 
 def claims_on(args: Args, kind: str, identity: str, aspects: str = "") -> tuple[Claim, ...]:

@@ -13,7 +13,7 @@ from preflight.run.state.model import PartialApply, TaskState, Trigger
 
 
 class _IncompletePaths(msgspec.Struct):
-    """The digests of the guards of a loop that cannot be trusted."""
+    """The digests of the guard paths of a loop that cannot be trusted."""
 
     from_earlier_runs: list[str]  # those that this run does not make
     by_item: dict[int, str]
@@ -36,7 +36,7 @@ class TargetProgress(msgspec.Struct):
     """The causes whose triggers must stay."""
     changing_items: dict[str, dict[int, str]] = {}
     """For each cause, the digests of the loop items that this run may have changed, by index."""
-    claimed: dict[str, dict[str, list[str]]] = {}
+    adopted: dict[str, dict[str, list[str]]] = {}
     """For each handler, its causes in earlier runs, and the digests of their changed items."""
 
     in_progress: set[str] = set()
@@ -46,12 +46,12 @@ class TargetProgress(msgspec.Struct):
     finished_items: dict[str, list[int]] = {}
     incomplete: dict[str, _IncompletePaths] = {}
 
-    def claim(self, handler: str, foreign: set[Trigger]) -> None:
+    def adopt(self, handler: str, foreign: set[Trigger]) -> None:
         """Move the handler's triggers that have no owner from ``foreign`` to this run."""
         for trigger in list(foreign):
             if trigger.handler == handler and not trigger.owner:
                 foreign.remove(trigger)
-                causes = self.claimed.setdefault(handler, {})
+                causes = self.adopted.setdefault(handler, {})
                 causes.setdefault(trigger.cause, []).extend(trigger.items)
                 self.triggers.add((handler, trigger.cause))
                 self.maybe_changed.add(trigger.cause)
@@ -59,7 +59,7 @@ class TargetProgress(msgspec.Struct):
 
     def items(self, handler: str, cause: str) -> list[str]:
         """Return the digests of the loop items whose change the handler has yet to see."""
-        earlier = self.claimed.get(handler, {}).get(cause, [])
+        earlier = self.adopted.get(handler, {}).get(cause, [])
         return [*earlier, *self.changing_items.get(cause, {}).copy().values()]
 
     def mark_incomplete(self, task: str, paths: Mapping[int, str]) -> None:

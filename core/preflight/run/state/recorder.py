@@ -11,12 +11,12 @@ the cause ends, and has changed nothing        it is removed
 the cause changed something, or may have       it stays
 the handler succeeds                           it is removed
 the run finishes the target, or dies           it loses its owner
-a later run reaches the handler                that run *claims* it: it becomes the owner
+a later run reaches the handler                that run *adopts* it: it becomes the owner
 =============================================  ================================================
 
 Concurrent runs neither act on a trigger that has a live owner, nor remove it.
 
-A task with a *guard*, a path whose existence shows that it is done, is saved as in progress before
+A task with a *guard path*, whose existence shows that it is done, is saved as in progress before
 its change in the same way. If it fails or its run dies, the next run does not trust that path.
 """
 
@@ -38,7 +38,7 @@ from preflight.events import (
     TaskFinished,
     TaskStarted,
 )
-from preflight.interfaces.effects import Guard
+from preflight.interfaces.effects import GuardPath
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
@@ -66,7 +66,7 @@ class StateRecorder:
     saved in the background and when a target finishes. ``is_active`` reports whether another run,
     given by its id, is alive. A ``read_only`` recorder still tracks which handlers are due.
     ``key_problem`` is set if it is read-only only because the project's key is unavailable.
-    ``guards`` holds those of the tasks that have one, as written, by key.
+    ``guard_paths`` holds those of the tasks that have one, as written, by key.
     """
 
     name = "the state"
@@ -78,7 +78,7 @@ class StateRecorder:
         tasks: Sequence[TaskSpec],
         digests: Digests,
         *,
-        guards: Mapping[str, Guard],
+        guard_paths: Mapping[str, GuardPath],
         run_id: str,
         is_active: Callable[[str], bool],
         emit: Callable[[Event], None],
@@ -90,8 +90,10 @@ class StateRecorder:
         self._tasks = {task.key: task for task in tasks}
         self._handlers = Handlers(tasks, digests)
         self._digests = digests
-        self._guards = {key: digests.of_value(guard.path) for key, guard in guards.items()}
-        self.tracked_tasks = frozenset([*self._handlers.by_cause, *self._guards])
+        self._guard_paths = {
+            key: digests.of_value(guard.path) for key, guard in guard_paths.items()
+        }
+        self.tracked_tasks = frozenset([*self._handlers.by_cause, *self._guard_paths])
         self._owner = f"{run_id}/{secrets.token_hex(4)}"  # --run-id may reuse the id of a dead run
         self._is_active = is_active
         self._emit = emit
@@ -118,7 +120,7 @@ class StateRecorder:
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
         """Return the guarded tasks that earlier runs left half applied."""
-        if not self._guards:
+        if not self._guard_paths:
             return {}
         try:
             state = self._read(target)
@@ -128,7 +130,7 @@ class StateRecorder:
         inherited = self._progress[target].inherited = {
             key: partial
             for key, partial in (*failed.items(), *state.in_progress.items())
-            if partial.creates == self._guards.get(key) and not self._is_alive(partial.owner)
+            if partial.creates == self._guard_paths.get(key) and not self._is_alive(partial.owner)
         }
         return dict(inherited)
 
@@ -146,16 +148,16 @@ class StateRecorder:
             if handler not in progress.due or task in self._tasks[handler].reads
         }
         progress.triggers.update({(handler, task) for handler in handlers})
-        if task in self._guards:
+        if task in self._guard_paths:
             progress.in_progress.add(task)
-        if not handlers and task not in self._guards:
+        if not handlers and task not in self._guard_paths:
             return ""
         outcome = await asyncio.to_thread(self._write, target, progress)
         self._warn(target, progress, outcome)
         problem = outcome.problem or self._key_problem
         return f"cannot save the state: {problem}" if problem else ""
 
-    async def claim(self, target: str, handler: str) -> dict[str, list[str]] | None:
+    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
         progress = self._progress[target]
         try:
@@ -165,10 +167,12 @@ class StateRecorder:
         triggers, _ = self._foreign_triggers(state)
         if any(trigger.handler == handler and not trigger.owner for trigger in triggers):
             if self._read_only:
-                progress.claim(handler, triggers)
+                progress.adopt(handler, triggers)
             else:
-                self._warn(target, progress, self._write(target, progress, claim=handler))
-        return progress.claimed.get(handler, {}) if handler in progress.due else None
+                self._warn(
+                    target, progress, self._write(target, progress, handler_to_adopt=handler)
+                )
+        return progress.adopted.get(handler, {}) if handler in progress.due else None
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
         handlers = self._handlers.by_cause.get(event.task)
@@ -196,7 +200,7 @@ class StateRecorder:
         if event.status in ("ok", "skipped"):
             progress.changing_items.get(event.task, {}).pop(event.index, None)
         is_complete = event.status in ("ok", "changed") or event.never_started
-        if event.task in self._guards and is_complete:
+        if event.task in self._guard_paths and is_complete:
             progress.mark_complete(event.task, event.index)
             if event.task in progress.in_progress:
                 self._save(event.target)  # at once, or a kill would repeat the item
@@ -229,7 +233,7 @@ class StateRecorder:
             self._timer = asyncio.get_running_loop().call_later(0, self._save_next)
 
     def _partial_apply(self, event: TaskFinished, progress: TargetProgress) -> PartialApply | None:
-        if event.task not in self._guards or event.status not in ("failed", "cancelled"):
+        if event.task not in self._guard_paths or event.status not in ("failed", "cancelled"):
             return None
         if event.never_started:
             return None
@@ -240,7 +244,7 @@ class StateRecorder:
     def _snapshot(self, task: str, progress: TargetProgress, owner: str = "") -> PartialApply:
         finished = list(progress.finished_items.get(task, ()))
         return PartialApply(
-            creates=self._guards[task],
+            creates=self._guard_paths[task],
             finished_items=finished,
             owner=owner,
             incomplete_paths=progress.incomplete_paths(task),
@@ -278,7 +282,9 @@ class StateRecorder:
             raise ConfigError(f"{path} holds the state of {state.playbook}: specify another file")
         return state
 
-    def _write(self, target: str, progress: TargetProgress, *, claim: str = "") -> _WriteOutcome:
+    def _write(
+        self, target: str, progress: TargetProgress, *, handler_to_adopt: str = ""
+    ) -> _WriteOutcome:
         """Merge the run's progress into the state file.
 
         This may run in a thread. Progress is copied under the file lock, so the last write
@@ -291,7 +297,7 @@ class StateRecorder:
             with lock_state(path):
                 stored = self._read(target)
                 foreign, warnings = self._foreign_triggers(stored)
-                progress.claim(claim, foreign)
+                progress.adopt(handler_to_adopt, foreign)
                 write_state(path, self._merge(stored, progress, foreign))
         except OSError as exc:
             return _WriteOutcome(problem=f"{path}: {exc.strerror}")
@@ -311,7 +317,7 @@ class StateRecorder:
         in_progress = {
             key: partial
             for key, partial in stored.in_progress.items()
-            if key in self._guards
+            if key in self._guard_paths
             and partial.owner != self._owner
             and not (key in progress.results and progress.inherited.get(key) == partial)
         }

@@ -22,7 +22,7 @@ from preflight.run.state.model import PartialApply
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.task_run import TaskRun
 
-ClaimTriggers = Callable[[TaskSpec, TargetContext], Awaitable[TargetContext]]
+AdoptTriggers = Callable[[TaskSpec, TargetContext], Awaitable[TargetContext]]
 
 
 async def rehearse(
@@ -30,7 +30,7 @@ async def rehearse(
     context: TargetContext,
     target_review: TargetReview,
     unfinished: Mapping[str, PartialApply],
-    claim_triggers: ClaimTriggers,
+    adopt_triggers: AdoptTriggers,
 ) -> None:
     """Check the tasks up to the last one that needs it. A failure does not stop the others."""
     if (review := context.review) is None:
@@ -58,7 +58,7 @@ async def rehearse(
     unapplied: set[Touch] = set()
     for index, spec in enumerate(plan.tasks[: needed[-1] + 1]):
         task_run = TaskRun(
-            await claim_triggers(spec, context),
+            await adopt_triggers(spec, context),
             spec,
             index,
             inputs=prefetcher.take_inputs(index),

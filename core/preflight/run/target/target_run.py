@@ -349,10 +349,10 @@ class TargetRun:
         target_context.results.update(absent_results(self._plan.tasks, self._plan.earlier_statuses))
         unfinished = await self._unfinished_tasks(target_context)
         target_review = TargetReview()
-        await rehearse(self._plan, target_context, target_review, unfinished, self._claim_triggers)
+        await rehearse(self._plan, target_context, target_review, unfinished, self._adopt_triggers)
 
         async def run(index: int, spec: TaskSpec) -> None:
-            task_context = await self._claim_triggers(spec, target_context)
+            task_context = await self._adopt_triggers(spec, target_context)
             # A background task could invalidate prefetched results at any time.
             check = partial(prefetcher.check, index) if background.is_idle else None
             task_run = TaskRun(
@@ -414,10 +414,10 @@ class TargetRun:
             return retried
         return retried | await context.state.unfinished(self._name)
 
-    async def _claim_triggers(self, spec: TaskSpec, context: TargetContext) -> TargetContext:
+    async def _adopt_triggers(self, spec: TaskSpec, context: TargetContext) -> TargetContext:
         """Note whether a handler is due, and add its earlier causes to the results it reads."""
         state = context.state if spec.on_change else None
-        causes = await state.claim(self._name, spec.key) if state else None
+        causes = await state.adopt(self._name, spec.key) if state else None
         if causes is None:
             return context
         self._outcomes.due.add(spec.key)

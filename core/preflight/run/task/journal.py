@@ -119,17 +119,17 @@ class TaskJournal:
         return {index: digests.of_value(items.loop.values[index]) for index in due}
 
     def _guard_paths(self, due: Sequence[int]) -> dict[int, str]:
-        """Return the digests of the guards of the due items of a loop."""
+        """Return the digests of the guard paths of the due items of a loop."""
         inputs = self._inputs
-        if not inputs.items.is_loop or inputs.effects(inputs.spec.params).guard is None:
+        if not inputs.items.is_loop or inputs.effects(inputs.spec.params).guard_path is None:
             return {}
         return {index: self._path_digest(index) for index in due}
 
     def _path_digest(self, index: int) -> str:
-        """Identify an item by its guard, which survives edits of the list."""
+        """Identify an item by its guard path, which survives edits of the list."""
         if (digests := self._context.digests) is None:
             return ""
-        guard = self._inputs.effects(self._inputs.items.args(index)).guard
+        guard = self._inputs.effects(self._inputs.items.args(index)).guard_path
         return digests.of_value(list(guard or ()))
 
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events import Counts, ItemFinished, TargetFinished, TaskFinished, TaskStarted
-from preflight.modules.support.effects import guard_of
+from preflight.modules.support.effects import guard_path_of
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files
 from preflight.run.state.digests import Digests
@@ -49,8 +49,10 @@ class Run:
             "site.yml",
             tasks,
             DIGESTS,
-            guards={
-                task.key: guard for task in tasks if (guard := guard_of(task.params)) is not None
+            guard_paths={
+                task.key: guard
+                for task in tasks
+                if (guard := guard_path_of(task.params)) is not None
             },
             run_id=name,
             is_active=alive.__contains__,
@@ -80,7 +82,7 @@ class Run:
         self.recorder(TargetFinished(target="pc", status="ok", counts=Counts()))
 
     async def is_due(self, handler="restart"):
-        return await self.recorder.claim("pc", handler) is not None
+        return await self.recorder.adopt("pc", handler) is not None
 
     async def unfinished(self):
         return await self.recorder.unfinished("pc")
@@ -138,7 +140,7 @@ async def test_one_changed_item_keeps_the_trigger_of_a_failed_loop(tmp_path):
     run.finish("conf", "failed")
     run.end()
     later = Run(tmp_path, [CONF, replace(RESTART, reads={"conf": "made"})])
-    assert await later.recorder.claim("pc", "restart") == {"conf": ["a", "c"]}
+    assert await later.recorder.adopt("pc", "restart") == {"conf": ["a", "c"]}
 
 
 @pytest.mark.parametrize("status", ["ok", "changed", "failed", "ignored", "cancelled", "skipped"])
@@ -330,7 +332,7 @@ async def test_second_cause_is_saved_only_if_the_handler_reads_its_result(tmp_pa
     run = Run(tmp_path, tasks)
     await run.apply("conf")
     await run.apply("key")
-    assert sorted(await Run(tmp_path, tasks).recorder.claim("pc", "restart")) == causes
+    assert sorted(await Run(tmp_path, tasks).recorder.adopt("pc", "restart")) == causes
 
 
 async def test_each_handler_has_its_own_trigger(tmp_path):
@@ -345,7 +347,7 @@ async def test_each_handler_has_its_own_trigger(tmp_path):
     assert await Run(tmp_path, tasks, alive=["later"]).is_due("reload")
 
 
-async def test_claim_leaves_the_trigger_of_a_live_run_for_the_same_handler(tmp_path):
+async def test_adoption_leaves_the_trigger_of_a_live_run_for_the_same_handler(tmp_path):
     await Run(tmp_path, name="live").apply("conf")
     await Run(tmp_path, alive=["live"]).apply("conf")
     heir = Run(tmp_path, alive=["live"])
