@@ -15,7 +15,7 @@ import msgspec
 
 from preflight.errors import PreflightError, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import FOLLOW
+from preflight.interfaces.posix import FOLLOW, IS_MISSING
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.plugins.protocol import CopyParams
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
@@ -25,7 +25,7 @@ NOT_FOUND = "not_found"
 DENIED = "denied"
 
 # Only a searchable folder proves that a name in it is missing.
-_POSIX_CAUSE = rf"""{FOLLOW}
+_POSIX_CAUSE = rf"""{FOLLOW}{IS_MISSING}
 follow
 if [ -f "$path" ] && [ ! -r "$path" ]; then echo {DENIED}; exit; fi
 dir=$path
@@ -41,7 +41,7 @@ done
 if [ -e "$path" ]; then dir=${{path%/*}}; fi
 if [ -d "$dir/" ] && [ ! -x "$dir/" ]; then echo {DENIED}
 elif [ -n "$write" ]; then [ ! -d "$dir/" ] || [ -w "$dir/" ] || echo {DENIED}
-elif [ ! -e "$path" ]; then echo {NOT_FOUND}
+elif [ ! -e "$path" ] && is_missing "$path"; then echo {NOT_FOUND}
 fi
 """
 _WINDOWS_CAUSE = f"""

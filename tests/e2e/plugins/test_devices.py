@@ -50,7 +50,7 @@ def test_nothing_meant_for_a_device_runs_on_the_controller(tmp_path):
     args = project(tmp_path, None, {"module": "marker_file", "params": {"path": str(mark)}})
     failed = preflight(tmp_path, *args)
     assert failed.code == 1
-    assert "run_command: the target is a device without a shell" in failed.out
+    assert "get_file: the target is a device without a shell" in failed.out
     staged = preflight(tmp_path, "stage", *args[1:])
     assert staged.code == 2
     assert "a device cannot run a bundle: leave out dome" in staged.err

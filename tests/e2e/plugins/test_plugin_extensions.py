@@ -102,12 +102,13 @@ def test_errors_tell_not_found_from_denied(tmp_path):
     (tmp_path / "link").symlink_to("closed/x")
     (tmp_path / "dangling").symlink_to("nowhere/x")
     (tmp_path / "loop").symlink_to("loop")
+    (tmp_path / "dead").symlink_to("x" * 300)  # it is listed but fails, like a share that is gone
     for name in ("closed", "private"):
         os.chown(tmp_path / name, 4242, 4242)
     reads = {
         **dict.fromkeys(["it's missing", "no/folder", "dangling"], "NotFound"),
         **dict.fromkeys(["private", "closed/x", "closed/x/y", "link"], "Denied"),
-        **dict.fromkeys(["plugins", "loop"], "HandleError"),
+        **dict.fromkeys(["plugins", "loop", "dead/x"], "HandleError"),
     }
     writes = {"private": "Denied", "closed/x": "Denied", "plugins": "HandleError"}
     check = (

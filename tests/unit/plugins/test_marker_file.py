@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 
 import pytest
@@ -14,12 +13,7 @@ PLUGIN = load(Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugi
 
 
 def harness(files: dict[str, bytes] | None = None) -> Harness:
-    target = FakeTarget(files)
-    target.on_run(
-        "test -f ",
-        lambda script: RunResult(exit_code=int(shlex.split(script)[2] not in target.files)),
-    )
-    return Harness(PLUGIN.MarkerFile, target)
+    return Harness(PLUGIN.MarkerFile, FakeTarget(files))
 
 
 def test_missing_marker_is_written_once() -> None:
@@ -56,12 +50,11 @@ def test_reports_invalid_params(args: dict[str, object], expected: str) -> None:
         assert outcome.ops == []
 
 
-def test_uses_powershell_on_windows() -> None:
+def test_accepts_a_windows_path() -> None:
     target = FakeTarget({"C:\\it's": b""})
-    target.on_run("Test-Path -LiteralPath 'C:\\it''s' -PathType Leaf", RunResult())
     windows = TargetInfo(runtime_kind="windows-powershell")
     outcome = Harness(PLUGIN.MarkerFile, target, info=windows).check({"path": "C:\\it's"})
-    assert not outcome.needs_change
+    assert (outcome.needs_change, outcome.error) == (False, "")
 
 
 def test_check_reports_a_diff() -> None:
@@ -81,3 +74,10 @@ def test_batch_matches_single_calls() -> None:
     outcome = demo.check_batch({"path": "/a"}, {"path": "etc"}, {"path": "/b"})
     assert [outcome.results[n].get("needs_change") for n in range(3)] == [False, False, True]
     assert "path must be absolute" in str(outcome.results[1]["error"])
+
+
+def test_a_closed_folder_is_not_a_missing_file() -> None:
+    target = FakeTarget(protected=["/closed"])
+    target.on_run("test -", RunResult(exit_code=1))
+    demo = Harness(PLUGIN.MarkerFile, target)
+    assert "permission denied" in demo.check({"path": "/closed/m"}).error

@@ -18,7 +18,7 @@ from preflight.plugins.files import DENIED, NOT_FOUND
 _SCRIPT_TIMEOUT_S = 60.0
 _NO_OP_COMMANDS = ("chmod", "chown", "sync", "true", ":")  # these never change file contents
 _SHELL_OPERATORS = frozenset(";&|<>`$\n")  # only simple commands are simulated
-_IGNORED_FLAGS = ("-f", "-rf", "-r", "-p", "--")
+_IGNORED_WORDS = ("LC_ALL=C", "-f", "-rf", "-r", "-p", "--")
 
 
 class OperationError(Exception):
@@ -133,23 +133,27 @@ class MemoryTarget:
             applies = not answer.after or any(answer.after in earlier for earlier in before)
             if answer.match in script and applies:
                 return _command_result(answer.stdout, answer.stderr, answer.exit_code)
-        stdout, exit_code = self._simulate(script)
-        return _command_result(stdout, "", exit_code)
+        output, exit_code = self._simulate(script)
+        if exit_code:
+            return _command_result("", output, exit_code)
+        return _command_result(output, "", 0)
 
     def _simulate(self, script: str) -> tuple[str, int]:
+        """Return a script's output, which is its error if it fails, and its exit code."""
         argv: list[str] = []
         if not set(script.strip()) & _SHELL_OPERATORS:
             with contextlib.suppress(ValueError):
                 argv = [
-                    argument for argument in shlex.split(script) if argument not in _IGNORED_FLAGS
+                    argument for argument in shlex.split(script) if argument not in _IGNORED_WORDS
                 ]
         match argv:
             case ["test", *flags, path] | ["[", *flags, path, "]"] if flags in ([], ["-e"], ["-d"]):
                 is_file = path.rstrip("/") in self.files and flags != ["-d"]
                 return "", 0 if is_file or (flags and self._entries_under(path)) else 1
             case ["cat", path]:
-                content = self.files.get(path)
-                return ("", 1) if content is None else (content.decode("utf-8", "replace"), 0)
+                if path not in self.files:
+                    return f"cat: {path}: No such file or directory\n", 1
+                return self.files[path].decode("utf-8", "replace"), 0
             case ["mkdir", *paths]:
                 self.files.update({f"{path.rstrip('/')}/": b"" for path in paths})
             case ["rm", *paths]:

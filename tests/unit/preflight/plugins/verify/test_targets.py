@@ -24,6 +24,14 @@ def test_simulates_directories() -> None:
     assert not target.unsimulated
 
 
+def test_cat_says_that_a_file_is_missing() -> None:
+    target = MemoryTarget({"/a": b"x"})
+    assert target.perform("run_command", {"script": "LC_ALL=C cat /a"})["stdout"] == "x"
+    missing = target.perform("run_command", {"script": "LC_ALL=C cat /b"})
+    assert (missing["exit_code"], missing["stderr"]) == (1, "cat: /b: No such file or directory\n")
+    assert not target.unsimulated
+
+
 @pytest.mark.parametrize(
     "script", ["mkdir /a && mkdir /b", "rm /a; true", "mv /srv /other", "test -s /a", "stat /a"]
 )
