@@ -55,6 +55,7 @@ class Reason(StrEnum):
     DEPENDENCY_FAILED = "dependency-failed"
     ACTION_FAILED = "action-failed"
     NOTHING_CHANGED = "nothing-changed"
+    CANNOT_TELL = "cannot-tell"
     NOT_APPROVED = "not-approved"
     NOT_AS_REVIEWED = "not-as-reviewed"
 

@@ -18,6 +18,7 @@ _SKIP_LABELS = {
     "dependency-failed": "dependency",
     "action-failed": "action",
     "nothing-changed": "no change",
+    "cannot-tell": "cannot tell",
 }
 _NAME_WIDTH, _MODULE_WIDTH = 28, 14  # cells
 _FIXED_WIDTH = 33  # cells used by the marker, number, module and duration

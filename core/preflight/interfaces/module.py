@@ -73,6 +73,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     It passes ``state`` back as :attr:`TaskContext.checked_state` if that is ``reusable`` or was
     read under the lock. Events carry ``redacted`` instead of ``changes`` if it is set.
     ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
+    ``cannot_tell`` skips the task, because the system has no means to answer. A probe that exists
+    and fails raises instead.
 
     ``implied`` lists what the changes bring with them and what earlier tasks can alter, such as the
     dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
@@ -104,6 +106,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     collateral: Sequence[str] = ()
     forecast: FileForecast | None = None
     needs_restart: bool | None = None
+    cannot_tell: bool = False
 
 
 class VerificationError(ModuleError):
@@ -420,6 +423,10 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     changed: bool = True  # see ApplyResult
     needs_restart: bool | None = None  # see CheckResult
     provisional: bool = False  # an earlier item may invalidate this check
+
+    @property
+    def cannot_tell(self) -> bool:
+        return self.check is not None and self.check.cannot_tell
 
     @classmethod
     def of_check(cls, index: int, outcome: CheckResult | PreflightError) -> ItemResult:

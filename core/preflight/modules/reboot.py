@@ -19,8 +19,8 @@ to restart.
 `if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. If
 nothing on Debian would create that file, it looks for a newer kernel in `/boot`.
 
-If the system has no way to tell, the task warns and does nothing. If the tool that it asks fails,
-so does the task.
+If the system has no way to tell, the task is skipped with a warning. If the tool that it asks
+fails, so does the task.
 
 ## On Windows
 
@@ -161,7 +161,7 @@ class RebootModule:
             if unknown := status.get("unknown"):
                 message = f"cannot determine whether a reboot is needed: {unknown}"
                 ctx.warn(message)
-                return CheckResult(needs_change=False, message=message)
+                return CheckResult(needs_change=False, message=message, cannot_tell=True)
             return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {cause or 'always asked for'}"
         change = Change(path="boot id", before=status["boot"], after="another one")

@@ -81,6 +81,8 @@ class SingleReporter:
         if result.needs_change:
             self._status, self._message = "changed", result.message or "would change"
             self._report.unapplied |= touches_of(result.changes)
+        elif result.cannot_tell:
+            self._status = "skipped"
 
     def due(self, result: ItemResult) -> None:
         self._note_check(result)
@@ -97,7 +99,8 @@ class SingleReporter:
             raise self._failure
 
     def finish(self) -> Status:
-        return self._report.finished(self._status, message=self._message)
+        reason = Reason.CANNOT_TELL if self._status == "skipped" else ""
+        return self._report.finished(self._status, reason=reason, message=self._message)
 
     def skip_remaining(self, reason: Reason) -> None:
         pass

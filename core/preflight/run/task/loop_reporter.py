@@ -42,6 +42,7 @@ class LoopReporter:
         self._needs_restart: dict[int, bool | None] = {}
         self._first_failure: tuple[int, PreflightError] | None = None
         self._refusal: ReviewError | None = None
+        self._skip_reason = Reason.WHEN_FALSE
         self._last_progress = 0.0
         self._finished_count = 0
         self._reported_count = -1
@@ -64,6 +65,9 @@ class LoopReporter:
         elif result.needs_change:
             self._report.unapplied |= touches_of(changes)
             self._finish_item(index, "changed", message=result.message, changes=changes)
+        elif result.cannot_tell:
+            self._skip_reason = Reason.CANNOT_TELL
+            self._finish_item(index, "skipped", reason=Reason.CANNOT_TELL, message=result.message)
         else:
             caveat = ", unless an earlier item changes that" if result.provisional else ""
             self._finish_item(index, "ok", message=result.message + caveat, changes=changes)
@@ -102,7 +106,7 @@ class LoopReporter:
         if self._refusal is not None and status != "failed":
             return report.refused(self._refusal)
         if status == "skipped":
-            return report.finished(status, reason=Reason.WHEN_FALSE, message=summary)
+            return report.finished(status, reason=self._skip_reason, message=summary)
         if self._first_failure is None:
             return report.finished(status, message=summary)
         index, exc = self._first_failure

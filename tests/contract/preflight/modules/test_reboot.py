@@ -185,7 +185,7 @@ async def test_reports_when_the_need_is_unknown(machine: StubMachine, tmp_path: 
     write_program(machine.bin / "apt-get", "exit 1")
     async with context(HookedTarget()) as ctx:
         result = await module(machine, kernels=tmp_path).check({}, ctx)
-    assert not result.needs_change
+    assert (result.needs_change, result.cannot_tell) == (False, True)
     assert "cannot determine" in result.message
 
 

@@ -327,3 +327,17 @@ def test_batches_and_single_items_give_the_same_outcomes(
         batched.task.status,
         batched.task.error,
     )
+
+
+@pytest.mark.parametrize("dry_run", [False, True])
+@pytest.mark.parametrize("items", [None, [1, 2]])
+async def test_a_check_that_cannot_tell_is_skipped_and_not_ok(items, dry_run: bool) -> None:
+    class WithoutMeans(PerItemModule):
+        async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+            return CheckResult(needs_change=False, message="no tool", cannot_tell=True)
+
+    outcome = await run_async(WithoutMeans(), spec(items, params={}), dry_run=dry_run)
+    assert (outcome.code, outcome.task.status, outcome.task.reason) == (0, "skipped", "cannot-tell")
+    assert [item[:2] for item in outcome.items.values()] == [
+        ("skipped", "cannot-tell") for _ in items or ()
+    ]
