@@ -20,6 +20,7 @@ two tasks conflict           if their claims differ (``validation/conflicts.py``
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Generic, Literal, NamedTuple, TypeVar
 
@@ -171,6 +172,12 @@ def undoes(change: Touch, earlier: Touch) -> bool:
     if earlier.verb == "deletes":
         return change.verb != "deletes"
     return True
+
+
+def is_named_in(touch: Touch, params: str) -> bool:
+    """Return whether the text of a command's ``params`` has the name of what is touched."""
+    name = re.escape(touch.resource[-1])
+    return re.search(rf"(?<![\w.-]){name}(?![\w.-])", params, re.IGNORECASE) is not None
 
 
 def containers(resource: Resource) -> Iterator[Resource]:

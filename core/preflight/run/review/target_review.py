@@ -8,7 +8,14 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from preflight.interfaces.effects import EVERYTHING, EffectIndex, Effects, Touch, overlaps
+from preflight.interfaces.effects import (
+    EVERYTHING,
+    EffectIndex,
+    Effects,
+    Touch,
+    is_named_in,
+    overlaps,
+)
 from preflight.interfaces.module import FileContent, FileForecast
 from preflight.interfaces.resources import Resource, normal_path
 from preflight.project.nested import texts_in
@@ -104,11 +111,9 @@ def _prepares_for(task: EarlierTask, later: Effects) -> bool:
     """
     if task.effects.reach == "installation":
         return True
-    if task.effects.reach == "action":
-        names = (touch.resource[-1] for touch in later.changes if touch.path)
-        patterns = (rf"(?<![\w.-]){re.escape(name)}(?![\w.-])" for name in names)
-        if any(re.search(pattern, task.params, re.IGNORECASE) for pattern in patterns):
-            return True
+    is_named = any(is_named_in(touch, task.params) for touch in later.changes if touch.path)
+    if task.effects.reach == "action" and is_named:
+        return True
     return any(
         overlaps(change, touch) for change in task.effects.changes for touch in later.touches
     )

@@ -28,11 +28,12 @@ from preflight.interfaces.effects import (
     EffectIndex,
     Effects,
     Touch,
+    is_named_in,
     overlaps,
     undeclared,
 )
 from preflight.plan.planner import CompletedTask, TargetPlan
-from preflight.project.nested import as_dict
+from preflight.project.nested import as_dict, texts_in
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import Result, Unavailable
 from preflight.run.context import TargetContext, discard_event, discard_lines
@@ -122,27 +123,41 @@ def _reordering(task: CompletedTask, plan: TargetPlan, context: TargetContext) -
 
 
 def _with_lasting_results(plan: TargetPlan, context: TargetContext) -> set[str]:
-    """Return the completed tasks whose files no other task of the playbook may have changed."""
+    """Return the completed tasks whose files no other task of the playbook is meant to change.
+
+    A later command or plugin is taken to be meant for the files that it names, as when it unpacks
+    and removes a download. If it has changed any other, the retry is refused, which is safe.
+    """
     if context.dry_run or not plan.completed or not plan.tasks:
         return set()
     others = EffectIndex[str]()
     for spec in plan.tasks:
         others.add(spec.key, Effects(tuple(_touches(spec, context))))
+    later_commands = ""
     lasting: set[str] = set()
     for spec in (task.spec for task in reversed(plan.completed)):
-        status, effects = plan.earlier_statuses.get(spec.key), _effects(spec, context)
+        status = plan.earlier_statuses.get(spec.key)
         if status == "skipped":
             continue
-        if any(item.reach != "declared" for item in effects):
-            if status == "ok":
-                continue
-            break  # it has run a program, which may have changed the files of any earlier task
-        combined = Effects(tuple(touch for item in effects for touch in item.touches))
+        if any(item.reach != "declared" for item in _effects(spec, context)):
+            if status != "ok":
+                later_commands += _command_params(spec, context)
+            continue
+        effects = Effects(tuple(_touches(spec, context)))
         is_repeatable = status in ("ok", "changed") and not spec.reads and not spec.on_change
-        if is_repeatable and combined.changes and not others.overlapping(combined):
+        is_named = any(is_named_in(change, later_commands) for change in effects.changes)
+        if is_repeatable and effects.changes and not (is_named or others.overlapping(effects)):
             lasting.add(spec.key)
-        others.add(spec.key, combined)
+        others.add(spec.key, effects)
     return lasting
+
+
+def _command_params(spec: TaskSpec, context: TargetContext) -> str:
+    """Return the text of the params of a command or plugin, and nothing for any other task."""
+    inputs = resolve_task(context, spec)
+    if not (inputs.module.is_command or context.modules.is_plugin(spec.module)):
+        return ""
+    return "".join(f"{text}\n" for text in texts_in(list(inputs.items.known_args().values())))
 
 
 async def _is_undone(spec: TaskSpec, context: TargetContext) -> bool:

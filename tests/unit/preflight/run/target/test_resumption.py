@@ -87,3 +87,12 @@ def test_a_fix_that_took_completed_work_away_refuses_the_target(tmp_path):
 @pytest.mark.parametrize("later", [sh("rm init"), {"file_line": {"path": "init", "line": "y"}}])
 def test_a_later_task_may_have_changed_completed_work(tmp_path, later):
     failed_site(tmp_path, INIT, later, GATE).run("retry")
+
+
+@pytest.mark.parametrize("later", [sh("true"), sh("touch init.log")])
+def test_a_lost_file_is_noticed_after_a_command_that_did_not_name_it(tmp_path, later):
+    site = failed_site(tmp_path, INIT, later, GATE)
+    (tmp_path / "init").unlink()
+    assert "no longer in order on the target: use apply" in site.run("retry", code=3)
+    site.write("init", "x")
+    site.run("retry")
