@@ -9,12 +9,12 @@ from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, Instance, Plugins
 
 _MEANINGS = {
     "✓": ("both", "offered by both: negotiated and in use"),
-    "h": ("host", "offered only by the host: not used"),
-    "p": ("plugin", "offered only by the plugin: not used"),
+    "<": ("preflight", "offered only by preflight: not used"),
+    ">": ("plugin", "offered only by the plugin: not used"),
     "!": ("refused", "offered by both, but not negotiated"),
     "-": ("neither", "neither side offers it"),
 }
-_STYLES = {"✓": "ok", "h": "muted", "p": "in", "!": "warning", "-": "muted", "?": "muted"}
+_STYLES = {"✓": "ok", "<": "muted", ">": "in", "!": "warning", "-": "muted", "?": "muted"}
 
 
 def names(plugins: Plugins) -> list[str]:
@@ -35,8 +35,8 @@ def _symbol(capabilities: Capabilities, name: str) -> str:
     if host and plugin:
         return "!"
     if host:
-        return "h"
-    return "p" if plugin else "-"
+        return "<"
+    return ">" if plugin else "-"
 
 
 def table(plugins: Plugins) -> list[Parts]:

@@ -263,7 +263,9 @@ def _target_lines(store: Store, number: int) -> list[Parts]:
     if row.info is not None:
         info = row.info
         fields = (info.hostname, info.init, info.package_manager)
-        lines.append(label("host", [("  ".join(plain(field) for field in fields if field), "")]))
+        lines.append(
+            label("hostname", [("  ".join(plain(field) for field in fields if field), "")])
+        )
     lines += [
         label("refused", [(plain(violation.message), "error")]) for violation in row.violations[:6]
     ]

@@ -14,7 +14,7 @@ _VENDOR_PREFIX = "preflight-tui/"
 HINTS = {
     "plugin_start": "run the file manually: it must start and wait for input on stdin",
     "plugin_init_timeout": "check its stderr; increase init_timeout if it starts slowly",
-    "plugin_protocol": "rebuild it with an SDK that supports the host's protocol",
+    "plugin_protocol": "rebuild it with an SDK that supports preflight's protocol version",
     "plugin_name_mismatch": "make the file name match the name in the plugin's code",
     "plugin_become": "declare become in the plugin, or connect as the required user",
     "plugin_crashed": "check its stderr; the next task gets a new process",
@@ -133,8 +133,8 @@ def capability_lines(capabilities: Capabilities, host: list[str]) -> list[Parts]
 
     texts = (
         ("agreed", _names(agreed)),
-        ("host has", offer(capabilities.host or host)),
-        ("plugin has", offer(capabilities.plugin)),
+        ("preflight", offer(capabilities.host or host)),
+        ("plugin", offer(capabilities.plugin)),
     )
     return [label(side, [(text or "none", "" if text else "muted")]) for side, text in texts]
 

@@ -159,7 +159,7 @@ def _fault_line(fault: Fault, zone: tzinfo | None) -> Parts:
 
 def detail(wire: Wire, frame: Frame, *, zone: tzinfo | None) -> list[Parts]:
     event = frame.event
-    direction = "host to plugin" if event.dir == "out" else "plugin to host"
+    direction = "to the plugin" if event.dir == "out" else "from the plugin"
     target_part: Part = (f" on {plain(event.target)}", "muted")
     lines = [
         label(

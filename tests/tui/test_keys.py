@@ -141,7 +141,7 @@ def test_invalid_user_keys_are_reported_and_valid_ones_used(
     assert load_user_keys() == (
         {"run.cancel": "q", "app.quit": "ctrl+q"},
         [
-            "keys.toml: unknown action helpp; did you mean help?",
+            "keys.toml: unknown id helpp; did you mean help?",
             "keys.toml: run.retry: unknown key 'notakey'",
             "keys.toml: run.sort must be a string, such as 'x' or 'ctrl+x'",
             "keys.toml: q now runs run.cancel instead of app.quit",

@@ -162,7 +162,7 @@ class TargetsScreen(HomeScreen):
         ]
 
         def ask(home: Session, names: list[str]) -> None:
-            ChoiceDialog("Actions", [scope_line(home, "Act", names)], *answers).open(home.app)
+            ChoiceDialog("More", [scope_line(home, "Act", names)], *answers).open(home.app)
 
         self._with_selection(ask)
 

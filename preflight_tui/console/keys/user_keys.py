@@ -87,7 +87,7 @@ def _binding_error(name: str, keys: object) -> str:
     ids = [key.id for key in TABLE]
     if name not in ids:
         similar = get_close_matches(name, ids, 1)
-        return f"unknown action {name}" + (f"; did you mean {similar[0]}?" if similar else "")
+        return f"unknown id {name}" + (f"; did you mean {similar[0]}?" if similar else "")
     if not isinstance(keys, str):
         return f"{name} must be a string, such as 'x' or 'ctrl+x'"
     unknown = next((key for key in keys.split(",") if not _is_key(key)), None)

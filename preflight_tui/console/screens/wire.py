@@ -200,7 +200,7 @@ class WireScreen(ConsoleScreen):
         paused = f"paused, {frames.key('log.follow')} follows"
         parts.append("FOLLOW" if self.following else paused)
         text = " · ".join(parts) if wire.count else ""
-        frames.frame("⇢ host to plugin   ⇠ plugin to host", text)
+        frames.frame("⇢ to the plugin   ⇠ from the plugin", text)
 
     def _show_faults(self) -> None:
         wire, pane = self.store.wire, self.query_one("#faults", ListPane)
