@@ -241,6 +241,8 @@ def main() -> None:
     print(f"{platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}")
     print(f"load {os.getloadavg()[0]:.1f}")
     tools = [tool for tool in peers() if not args.only or tool.name in args.only]
+    tools = [tool for tool in tools if set(tool.workloads) & set(args.workloads)]
+    replays = "mixed" in args.workloads and (not args.only or "replay" in args.only)
     # A thousand targets on a busy machine must not become a thousand processes at once.
     crowd = ["MaxStartups 500:30:1000"] if args.many is None else []
     with (
@@ -249,7 +251,7 @@ def main() -> None:
         tempfile.TemporaryDirectory() as recordings,
     ):
         os.environ["PYTHONPYCACHEPREFIX"] = byte_code
-        if args.many is None and (not args.only or "replay" in args.only):
+        if args.many is None and replays:
             tools.append(replay(server, Path(recordings)))
         for tool in tools if args.many is None else tools[:1]:  # compile the bytecode
             with new_job(server, server.port, 1, tool.workloads[0]) as job:

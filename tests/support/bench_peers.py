@@ -250,7 +250,7 @@ def _tuned() -> dict[str, str]:
         "ANSIBLE_FORKS": "50",
         "ANSIBLE_PIPELINING": "1",
         "ANSIBLE_HOST_KEY_CHECKING": "0",
-        "ANSIBLE_SSH_ARGS": "-o ControlMaster=auto -o ControlPersist=60s "
+        "ANSIBLE_SSH_ARGS": "-o ControlMaster=auto -o ControlPersist=10s "
         "-o UserKnownHostsFile=/dev/null",
         "ANSIBLE_STRATEGY": "free",
         "ANSIBLE_DISPLAY_OK_HOSTS": "0",

@@ -66,6 +66,7 @@ async def play(file, old, new, port, account, key, count):
         config=None,
         agent_path=None,
         gss_host=None,
+        encryption_algs="aes256-gcm@openssh.com",  # as the engine chooses
     )
 
     async def one(number):
