@@ -29,7 +29,8 @@ before it stops anything.
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does. If a `Condition…=` skips
   the unit, the task still reports a change. A false `Assert…=` fails it.
 - The task warns if an enabled unit will not start at boot. That happens if `WantedBy` names a
-  missing unit, or `graphical.target` on a machine that boots to the console.
+  missing unit, or `graphical.target` on a machine that boots to the console. Once you have
+  corrected it, the task enables the unit again.
 - With `user`, the task still needs root. The account must be signed in or
   [lingering](../modules.md#tasks-without-a-module). Its systemd gets five minutes to start.
 
@@ -167,20 +168,33 @@ for directory in "$admin_units" $other_units; do
 done
 
 # Enabling links the unit into a folder of each unit that wants it.
+never_wanted=
 for link in "$admin_units"/*.wants/"$id" "$admin_units"/*.requires/"$id"; do
   [ -L "$link" ] || continue
   wanted_by=${link%/*}
   wanted_by=${wanted_by##*/}
   wanted_by=${wanted_by%.*}
   if [ "$(systemctl show -p LoadState -- "$wanted_by" 2>/dev/null)" = LoadState=not-found ]; then
-    printf '%s\n' "NeverWanted=$wanted_by, which does not exist: correct its [Install] section"
+    never_wanted="$wanted_by, which does not exist: correct its [Install] section"
   elif [ "$wanted_by" = graphical.target ] &&
     [ "$(systemctl get-default)" = multi-user.target ]; then
-    echo "NeverWanted=graphical.target, but the machine boots to multi-user.target"
+    never_wanted="graphical.target, but the machine boots to multi-user.target"
   else
-    echo Wanted=yes
+    never_wanted=
+    break
   fi
 done
+# systemd leaves those links as they are when the [Install] section is corrected.
+if [ -n "$never_wanted" ]; then
+  printf '%s\n' "NeverWanted=$never_wanted"
+  systemctl cat -- "$id" 2>/dev/null | awk '
+    /^[ \t]*\[/ { is_install = /\[Install\]/ }
+    is_install && sub(/^[ \t]*WantedBy[ \t]*=/, "") { names = NF ? names " " $0 : "" }
+    END { count = split(names, name); for (i = 1; i <= count; i++) print name[i] }' |
+    grep -E '^[A-Za-z0-9:_.@-]+$' | while read -r wanted_by; do
+      [ -L "$admin_units/$wanted_by.wants/$id" ] || echo "NotLinkedTo=$wanted_by"
+    done
+fi
 
 case $id in *.socket)
   listeners=$(ss -Hlntux 2>/dev/null) &&
@@ -301,6 +315,7 @@ class Unit(msgspec.Struct, frozen=True, kw_only=True):
     running_triggered: list[str]
     is_listening: bool  # false only for a socket that is known to have lost an address
     never_wanted: str  # why enabling it does not start it
+    not_linked_to: str  # a unit that would start it, if it were enabled again
     can_reload: bool
     is_daemon: bool
     exits_after_start: bool
@@ -383,7 +398,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
                 other["Id"] for other in triggered if other.get("ActiveState") in _RUNNING
             ],
             is_listening=is_listening(own_text),
-            never_wanted="" if "Wanted" in properties else properties.get("NeverWanted", ""),
+            never_wanted=properties.get("NeverWanted", ""),
+            not_linked_to=properties.get("NotLinkedTo", ""),
             can_reload=properties.get("CanReload") != "no",
             is_daemon=unit_id.endswith(".service") and (needs_reload or not oneshot),
             exits_after_start=oneshot and properties.get("RemainAfterExit") == "no",
@@ -494,6 +510,9 @@ def _startup_warnings(params: ServiceParams, unit: Unit) -> list[str]:
 
 def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
     name, current, desired = params.name, unit.enabled, params.startup
+    if desired == "automatic" and current == "enabled" and unit.not_linked_to:
+        after = f"enabled for {unit.not_linked_to}"
+        return [Change(path=f"{name} (startup)", before="never started", after=after)]
     if desired is None or current in _STARTUP_STATES[desired]:
         return []
     if desired == "automatic" and current in ("static", "indirect"):

@@ -237,6 +237,13 @@ async def test_enabled_unit_that_nothing_starts_causes_a_warning(vm, bench):
     assert warnings
     assert all("wanted by multiuser.target, which does not exist" in text for text in warnings)
 
+    vm.write(f"{ETC}/typo.service", DAEMON)
+    await bench.converge("service", name="typo", startup_type="automatic")
+    assert "typo.service" in vm.run("systemctl show -P Wants multi-user.target").split()
+    warnings.clear()
+    await bench.check("service", name="typo", startup_type="automatic")
+    assert warnings == []
+
 
 def test_linux_updates_reschedules_running_timers_and_keeps_to_its_hours(vm, project):
     timers = "apt-daily.timer apt-daily-upgrade.timer"
