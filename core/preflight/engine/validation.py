@@ -10,7 +10,12 @@ from preflight.plugins.descriptors import DescriptorCache, may_become
 from preflight.project.parsing.source import read_source
 from preflight.project.root import CONFIG_NAME
 from preflight.validation.lint import duplicate_addresses, misnamed_address_vars, misread_values
-from preflight.validation.secrets import plaintext_passwords, recipient_mismatches, validate_secrets
+from preflight.validation.secrets import (
+    invalid_recipients,
+    plaintext_passwords,
+    recipient_mismatches,
+    validate_secrets,
+)
 from preflight.validation.tasks import known_param_problems, missing_keys, unsupported_tasks
 from preflight.validation.template_files import template_files, template_problems
 from preflight.validation.variables import undefined_vars
@@ -67,7 +72,10 @@ def all_warnings(prepared: Prepared) -> list[Problem]:
     misread = (problem for source in sources for problem in misread_values(source))
     hosts = [plan.host for plan in prepared.plans]
     host_warnings = [*duplicate_addresses(hosts), *misnamed_address_vars(hosts)]
-    recipient_warnings = recipient_mismatches(prepared.vault)
+    recipient_warnings = [
+        *invalid_recipients(prepared.vault),
+        *recipient_mismatches(prepared.vault),
+    ]
     playbook_warnings = [*prepared.warnings(), *misread, *plaintext_passwords(sources)]
     return [
         *secret_warnings,

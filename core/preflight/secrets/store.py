@@ -249,6 +249,11 @@ def replace_file(path: Path, data: bytes, *, mode: int = 0o600) -> None:
 
 def encrypt(data: bytes, recipients: Iterable[str]) -> bytes:
     """Encrypt for all recipients. Raises :class:`ConfigError` listing the invalid ones."""
+    return pyrage.encrypt(data, parse_recipients(recipients))
+
+
+def parse_recipients(recipients: Iterable[str]) -> list[_Recipient]:
+    """Return the public keys. Raises :class:`ConfigError` listing the invalid ones."""
     parsed: list[_Recipient] = []
     problems: list[Problem] = []
     for text in recipients:
@@ -262,7 +267,7 @@ def encrypt(data: bytes, recipients: Iterable[str]) -> bytes:
             parsed.append(recipient)
     if problems:
         raise ConfigError(problems)
-    return pyrage.encrypt(data, parsed)
+    return parsed
 
 
 def _parse_recipient(text: str) -> _Recipient | None:

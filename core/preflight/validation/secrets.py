@@ -110,6 +110,18 @@ def _config_of(folder: Path) -> Source:
     return read_source(path) if path.is_file() else Source(str(path), None, None)
 
 
+def invalid_recipients(vault: Vault) -> list[Problem]:
+    """Report the recipients for which nothing can be encrypted, such as a key that was cut off."""
+    from preflight.secrets.store import parse_recipients  # deferred: a run does not need the store
+
+    try:
+        parse_recipients(vault.recipients)
+    except ConfigError as exc:
+        source = _config_of(vault.folder)
+        return [source.problem(each.message, ("secrets", "recipients")) for each in exc.problems]
+    return []
+
+
 def recipient_mismatches(vault: Vault) -> Iterator[Problem]:
     """Report secrets whose number of recipients differs from the project's.
 

@@ -106,6 +106,16 @@ def test_warnings_do_not_fail_validation(tmp_path: Path, output: str) -> None:
     assert "hunter2" not in result.out + result.err
 
 
+def test_recipient_that_was_cut_off_is_reported(tmp_path: Path) -> None:
+    own = make_project(tmp_path, {"db": "hunter2"})
+    config = tmp_path / "preflight.yml"
+    config.write_text(config.read_text().replace(own, own[:-1]))
+    (tmp_path / "site.yml").write_text("tasks: [{directory: {path: /tmp}}]\n")
+    result = preflight(tmp_path, "validate", "site.yml", "--strict")
+    assert result.code == 2
+    assert f"invalid recipient '{own[:-1]}'" in result.err
+
+
 @pytest.mark.parametrize("armor", [False, True])
 def test_recipient_count_mismatch_is_reported(tmp_path: Path, armor: bool) -> None:
     own = make_project(tmp_path, {"db": "hunter2", "wifi": "x"})
