@@ -165,7 +165,7 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     unlock: bool = False
     """Windows only: lifts a lockout."""
     password_expires: bool = False
-    """Windows only: lets the password expire. The default applies to existing accounts too."""
+    """Windows only. Unless this is `true`, the task sets the password to never expire."""
 
     def __post_init__(self) -> None:
         if self.password is not None and self.password_hash is not None:
