@@ -28,7 +28,11 @@ async def test_error_shows_hint_stderr_and_history(console: Opener) -> None:
     async with console(scene_lines("plugins"), keys=("3",)) as ui:
         await ui.sees("Search path")
         await ui.press("down", "down")
-        await ui.sees("no common protocol: host 2 to 2,", "hint       rebuild it with an SDK")
+        await ui.sees(
+            "no common protocol: preflight 2 to",
+            "2, plugin 1 to 1",
+            "hint       rebuild it with an SDK",
+        )
         await ui.sees("stderr, last 2 of 2 lines", "panic: handshake refused", "history")
 
 

@@ -150,7 +150,7 @@ def test_unwritable_state_fails_the_cause_before_its_change(site, flags):
     site.targets("one", "two")
     site.playbook(CONF, RESTART)
     output = site.apply("--state-file", "site.yml/state.json", *flags, code=1)
-    assert "a later run could not finish it" in output
+    assert "the state could not record it" in output
     assert site.read("conf") is site.read("log") is None
 
 

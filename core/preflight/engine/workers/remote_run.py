@@ -114,7 +114,7 @@ class RemoteTargetRun(TargetRun):
             return None
         send = self._assign(self)
         if send is None:
-            return self._health_unknown("soak", "no worker is left to check it")
+            return self._health_unknown("soak", "no worker is left to run its health checks")
         earlier = self.health.get("soak")
         self._health_done, self._crash = asyncio.Event(), None
         send(CheckHealth(target=self._name))

@@ -75,7 +75,7 @@ class TaskJournal:
             )
             if problem:
                 report.never_started.update(i for i in due if not self.is_half_applied(i))
-                message = f"not applied, because a later run could not finish it: {problem}"
+                message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
         claims = None
         if context.bases is not None and report.basis is not None:
