@@ -145,7 +145,7 @@ class CronParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     """The minute, hour, day of the month, month and day of the week, as in `"*/15 8-18 * * *"`.
     `"@reboot"`, `"@hourly"`, `"@daily"`, `"@weekly"`, `"@monthly"` and `"@yearly"` work too."""
     job: str | None = None
-    """The shell command, on one line."""
+    """The shell command, on one line. Together with `name`, it may have about 975 bytes."""
     variable: _Variable | None = None
     """An environment variable to set instead of a job, such as `PATH`."""
     value: Scalar | None = None

@@ -177,7 +177,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """The file. It is created if it is missing, except by `replace`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the block, or every line that equals `line` or matches the pattern. To limit
-    that, name a [section](#sections) in `after`."""
+    that, name a [section](#sections) in `after`. `match`, `before` and any other `after` do not
+    limit it."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
