@@ -38,13 +38,11 @@ NO_NAME = 4
 _HIDDEN = 5  # the exit code of a script that cannot tell whether its path exists
 
 # Each write would become a network packet, so the report is collected and printed once.
-_REPORT = """
+_REPORT = f"""{IS_MISSING}\
 LC_ALL=C; export LC_ALL
 report= hash=
-add() { report="$report$1
-"; }
-"""
-_GIVE_UP = f"""{IS_MISSING}
+add() {{ report="$report$1
+"; }}
 hidden() {{ printf '%s\\n' "$1" >&2; exit {_HIDDEN}; }}
 """
 # Ancestors are reported by their number of levels above $p.
@@ -204,7 +202,7 @@ def path_script(
     """
     variables = assign(expected=sha256, max_bytes=MAX_SHOWN_BYTES, stat=stat)
     header = SHARES_SHELL if path.startswith("/") and not isolated else ""
-    lines = [header + guard, f"p={quote_path(path)} {variables}", FOLLOW, _GIVE_UP, _REPORT]
+    lines = [header + guard, f"p={quote_path(path)} {variables}", FOLLOW, _REPORT]
     if sha256 or known is not None:
         lines.append(SUM)
     if known is not None:
