@@ -13,7 +13,7 @@ from preflight.errors import TargetError
 from preflight.interfaces.target import Script
 from preflight.targets.windows import scripts
 from tests.support.folders import read_tree, write_tree
-from tests.support.processes import LineCollector
+from tests.support.processes import LineCollector, wait_for_exit
 from tests.support.waiting import eventually
 from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import shares_powershell
@@ -155,6 +155,7 @@ async def test_next_session_removes_the_files_of_a_killed_agent_only(target, win
             await eventually(lambda: len(list(folder.glob("*.preflight-*"))) == 2)
             (agent,) = set(wine.processes()) - set(others)
             agent.kill()
+            await wait_for_exit(agent.pid)
         assert len(os.listdir(folder)) == 2
         async with wine.target():
             assert [path.stem for path in folder.iterdir()] == ["live"]

@@ -442,16 +442,17 @@ def test_task_timeout_fails_and_obeys_ignore_errors() -> None:
 def test_timeout_reports_unconfirmed_termination(monkeypatch: pytest.MonkeyPatch) -> None:
     async def apply(_: FakeModule, _args: Args, ctx: TaskContext) -> ApplyResult:
         try:
+            await advance_clock(30)
             return await wait_forever()
         finally:
             ctx.report_kill(KillReport(op="exec", pid=7, how=UNCONFIRMED, elapsed_ms=1))
 
     monkeypatch.setattr(FakeModule, "apply", apply)
-    harness = RunnerHarness([msgspec.structs.replace(task("a", change=True), timeout=0.1)])
+    harness = RunnerHarness([msgspec.structs.replace(task("a", change=True), timeout=30)])
     assert asyncio.run(harness.runner.run()) == 1  # a console counts it as killed, not as failed
     (ended,) = harness.recorder.of(TaskFinished)
     assert ended.error.endswith(
-        "timeout of 0.1 s, and may still be running: its end could not be confirmed"
+        "timeout of 30 s, and may still be running: its end could not be confirmed"
     )
 
 

@@ -14,6 +14,7 @@ from preflight.run.state.digests import Digests
 from preflight.run.state.model import PlaybookState
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.state.triggers import abandoned_triggers
+from tests.support.waiting import default_timeout
 
 DIGESTS = Digests(b"key")
 CONF = TaskSpec(key="conf", name="conf", module="file", params={"dest": "conf"})
@@ -313,7 +314,8 @@ async def test_result_is_saved_before_the_target_finishes(tmp_path, monkeypatch)
     monkeypatch.setattr(files, "atomic_write", write_and_tell)
     run = Run(tmp_path)
     run.finish("conf", "ok")
-    await asyncio.wait_for(written.wait(), 5)
+    async with default_timeout():
+        await written.wait()
     assert files.read_state(run.path, "pc", DIGESTS).tasks["conf"].status == "ok"
 
 
