@@ -348,3 +348,20 @@ def test_lines_without_a_secret_are_returned_as_they_are() -> None:
 
 def test_truncation_keeps_to_its_limit() -> None:
     assert [masking.truncate(text, 4) for text in ("abcd", "abcde")] == ["abcd", "abc…"]
+
+
+def test_the_text_around_one_of_many_similar_secrets_stays_readable() -> None:
+    values = [f"{'a' * 40}{number}-password" for number in range(20)]
+    known = secrets(*values)
+    assert {known.mask(f"before {value} after") for value in values} == {f"before {MASK} after"}
+
+
+def test_a_secret_of_several_lines_is_not_taken_for_any_text_with_its_markers() -> None:
+    keys = [KEY.replace("AAAAbbbb", f"number{number:02}") for number in range(12)]
+    known = secrets(*keys)
+    for marker in ("-----BEGIN KEY-----", "-----END KEY-----\n", r"-----BEGIN KEY-----\n"):
+        assert known.mask(marker) == marker
+
+
+def test_a_written_backslash_does_not_make_a_secret_one_of_several_lines() -> None:
+    assert secrets(r"domain\new-user-pin").mask(r"as domain\new") == f"as {MASK}"

@@ -1,5 +1,6 @@
 """What the ledger keeps of each result."""
 
+import msgspec
 import pytest
 
 from preflight.errors import Reason
@@ -131,3 +132,14 @@ def test_another_version_of_a_plugin_is_another_basis():
 )
 def test_an_error_is_kept_as_the_line_that_names_its_cause(error, summary):
     assert summarize_error(error) == summary
+
+
+def test_a_stored_ledger_opens():
+    stored = """{
+        "attempts": {"site.yml": ["noon", "run", "apply", "ok", 7, 1]},
+        "evidence": {"id": ["site.yml", "note", "Note", "noon", "run", null, 2, true, "died"]},
+        "writes": {"path": ["value", 2, "Note", "noon", "run"]}
+    }"""
+    ledger = msgspec.json.decode(stored, type=Ledger)
+    assert (ledger.attempts["site.yml"].mode, ledger.writes["path"].name) == ("apply", "Note")
+    assert (ledger.evidence["id"].differs, ledger.evidence["id"].incomplete) == (True, Cause.DIED)

@@ -433,3 +433,37 @@ async def test_a_killed_check_is_named_for_the_tasks_that_it_never_examined(site
     await site.check()
     site.kill_before("task_started")
     assert await site.verdict() == ("failed", [], {"died": ["note"]})
+
+
+async def test_a_reading_that_was_left_out_or_disabled_outdates_nothing(site):
+    stat = {"name": "Look", "register": "seen", "stat": {"path": "note"}}
+    site.playbook(stat | {"when": "false"}, PAGE | {"when": "seen is defined"}, NOTE)
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+    site.playbook(stat | {"stat": {"path": "page"}}, NOTE)
+    assert await site.verdict() == ("unchecked", [], {"edited": ["look"]})
+
+
+async def test_a_due_handler_that_was_found_disabled_is_not_pending(site):
+    reload = RELOAD | {"when": "facts.hostname == ''"}
+    site.playbook(NOTE, reload)
+    await site.check()
+    assert await site.verdict() == ("pending", ["note"], {})
+
+
+async def test_a_task_that_two_playbooks_share_is_uncertain_once(site):
+    site.playbook(NOTE, targets="here")
+    site.other(targets="here", **{"import": ["site.yml"]})
+    await site.check()
+    await site.check("other.yml")
+    site.edit("site.yml", '"dest": "note"', '"dest": "other"')
+    assert [[*each.tasks] for each in (await site.status()).uncertainties] == [["note"]]
+
+
+async def test_only_a_run_that_never_started_on_the_target_has_left_it_out(site):
+    site.playbook(NOTE, FINE | {"tags": ["other"]})
+    await site.apply()
+    await site.check(tags=["other"])
+    assessment = (await site.status()).assessment
+    assert not assessment.was_left_out
+    assert assessment.playbooks["site.yml"]

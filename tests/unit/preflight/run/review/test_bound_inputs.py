@@ -3,6 +3,7 @@
 import sys
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.events import TaskStarted
 from preflight.plan.review import Fingerprint
@@ -154,11 +155,11 @@ def secret_pin(site, value):
     return {"pin": f"@{site.folder}/pin"}
 
 
-@pytest.mark.parametrize(("pin", "code"), [("example-pin", 0), ("another-pin", 3)])
-async def test_secret_beside_an_unknown_result_is_bound(site, pin, code):
+@pytest.mark.parametrize(("pin", "code"), [("123", 0), ("456", 3)])
+async def test_secret_beside_an_unknown_result_is_bound_even_if_too_short_to_mask(site, pin, code):
     use = run("test {{ it.stdout + pin }}")
     site.playbook({"ask": ASK, "use": use, "plain": run("test {{ it.stdout }}")})
-    check = await site.check(secret_vars=secret_pin(site, "example-pin"))
+    check = await site.check(secret_vars=secret_pin(site, "123"))
     assert (is_keyed(check.tasks["use"]), is_keyed(check.tasks["plain"])) == (True, False)
     applied = await site.run(review=check.approve(), secret_vars=secret_pin(site, pin))
     assert applied.code == code
@@ -230,3 +231,41 @@ async def test_health_check_is_bound_under_the_key_if_it_holds_a_secret(site):
     assert (await site.run(review=review, secret_vars=secret_vars)).code == 0
     (site.folder / ".preflight/state/key").unlink()
     assert (await site.check(secret_vars=secret_vars)).approve().health != review.health
+
+
+async def test_waiting_plugin_shows_its_params_without_a_credential(site):
+    task = install_plugin(site) | {"params": {"url": "https://kiosk:hunter2@cms/", "room": "hall"}}
+    site.playbook({"first": run("true"), "copy": task})
+    intent = (await site.check()).tasks["copy"].outlook.intent
+    assert intent == "copy with url: ******, room: hall"
+
+
+@pytest.mark.parametrize("suffix", ["", "{{ it.stdout }}"])
+async def test_linked_folder_in_the_source_of_a_plugin_is_bound(site, suffix):
+    task = install_plugin(site) | {"params": {"source": f"{site.folder}/films", "note": suffix}}
+    for folder in ("films", "library"):
+        (site.folder / folder).mkdir()
+    (site.folder / "films/linked").symlink_to(site.folder / "library")
+    review = await approved(site, {"ask": ASK, "copy": task})
+    (site.folder / "library/added").touch()
+    assert (await site.run(review=review)).outcomes["copy"] == "not-as-reviewed"
+
+
+async def test_executable_bit_in_a_folder_that_a_plugin_chooses_is_bound(site):
+    task = install_copying_plugin(site)
+    (site.folder / "film").unlink()
+    (site.folder / "film").mkdir()
+    (site.folder / "film/start").touch(0o644)
+    review = await approved(site, {"copy": task})
+    (site.folder / "film/start").chmod(0o755)
+    assert (await site.run(review=review)).code == 3
+
+
+async def test_review_of_version_3_warns_that_it_cannot_bind_own_files(site):
+    review = await approved(site, {"copy": install_plugin(site)})
+    old = {"here": {"copy": review.approval("here", "copy").replace(".v5", ".v3")}}
+    (site.folder / OWN_FILE).parent.mkdir()
+    (site.folder / OWN_FILE).touch()
+    applied = await site.run(review=replace(review, approved=old))
+    assert applied.code == 0
+    assert "cannot bind the modules of plugin copy" in str(applied.events)

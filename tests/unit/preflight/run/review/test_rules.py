@@ -5,6 +5,7 @@ import os
 import pytest
 
 from preflight.events import TaskFinished, TaskStarted
+from preflight.run.review import forecast
 from preflight.run.task import retries
 from preflight_tui.views import review_text
 from preflight_tui.views.markdown import markdown
@@ -584,3 +585,25 @@ async def test_refusal_names_the_first_paths_of_a_loop(site, names, ending):
     review = await approved(site, {"write": {"for_each": [*names], **write("{{ item }}")}})
     site.write("a", "mine")
     assert ending in (await site.run(review=review)).tasks["write"].message
+
+
+async def test_task_whose_path_is_unknown_may_change_anything_later(site):
+    look = {"register": "it", "stat": {"path": at("a")}}
+    tasks = {"write": write("a"), "look": look, "any": write("{{ it.size }}"), "b": write("b")}
+    site.playbook(tasks)
+    assert (await site.check()).tasks["b"].outlook.waits_for == ["any"]
+
+
+async def test_folder_that_an_earlier_task_creates_is_no_difference(site):
+    site.playbook({"a": write("app/a"), "b": write("app/b")})
+    assert (await site.run(review=(await site.check()).approve())).code == 0
+
+
+async def test_edit_waits_once_too_much_content_is_kept(site, monkeypatch):
+    monkeypatch.setattr(forecast, "_MAX_KEPT_BYTES", len("volume=1\n"))
+    first = {"a": write("a", "volume=1\n"), "b": write("b", "volume=1\n")}
+    edits = {"five": set_volume("a"), "six": set_volume("a", 6), "late": set_volume("b")}
+    site.playbook(first | edits)
+    tasks = (await site.check()).tasks
+    assert (tasks["six"].outlook.builds_on, tasks["six"].outlook.waits_for) == (["a", "five"], [])
+    assert tasks["late"].outlook.waits_for == ["b"]

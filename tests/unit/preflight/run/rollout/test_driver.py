@@ -514,3 +514,21 @@ async def test_a_pause_contacts_no_further_target(project):
     assert {event.target for event in fleet.recorder.of(HealthStarted)} == {"k0"}
     fleet.control.steer("continue")
     assert await running == 0
+
+
+async def test_a_soak_that_is_abandoned_does_not_wait_for_its_time(project, monkeypatch):
+    monkeypatch.setattr(driver, "WATCH_INTERVAL_S", 0.001)
+    fleet = Fleet(project, "1", {"k0": "blank later"}, count=1, soak="1h", max_failed=1)
+    assert (await fleet.run(), fleet.states) == (1, [])
+
+
+async def test_cancelling_the_run_in_its_last_check_fails_no_target(project):
+    fleet = Fleet(project, "1", count=1, soak=0)
+
+    def cancel_at_once(event):
+        if isinstance(event, HealthStarted) and event.phase == "soak":
+            fleet.control.cancel("", "signal")
+
+    fleet.bus.add_sink(cancel_at_once)
+    assert await fleet.run() == 130
+    assert fleet.recorder.of(TargetJudged, judgement="failed") == []

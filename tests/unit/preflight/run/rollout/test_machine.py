@@ -447,3 +447,31 @@ def test_each_change_of_state_is_announced_once_with_the_wave_that_ran_last():
     ]
     assert rollout.halt.by_operator
     assert not rollout.begin("b")
+
+
+def test_a_resumed_wave_takes_no_target_of_a_later_one():
+    rollout = Rollout("A", "b", max_failed=1)
+    rollout.change("A", status="failed")
+    assert (rollout.called, rollout.told(WaveChanged)[-1].wave) == ("b", 2)
+
+
+def test_a_resumed_wave_does_not_wait_for_an_offline_target_once_another_has_passed():
+    rollout = Rollout("AB", "c")
+    rollout.went_offline("A")
+    rollout.change("B")
+    assert rollout.phase is Phase.SOAKING
+
+
+def test_a_wave_passes_with_the_names_of_its_own_provers():
+    rollout = after_the_canary("bc")
+    rollout.change("b")
+    rollout.change("c", counts=Counts())
+    rollout.soak()
+    passed = [event.targets for event in rollout.told(WaveChanged) if event.state == "passed"]
+    assert passed == [["a"], ["b"]]
+
+
+def test_a_target_that_never_started_is_not_judged():
+    rollout = Rollout("ab")
+    rollout.finished("a", TargetResult(status="not_started"))
+    assert rollout.told(TargetJudged) == []
