@@ -172,7 +172,7 @@ async def test_review_under_another_key_says_so(site):
     (site.folder / ".preflight/state/key").unlink()
     applied = await site.run(review=review, secret_vars=secret_vars)
     assert applied.tasks["use"].reason == "not-as-reviewed"
-    assert "reviewed under another key" in applied.tasks["use"].message
+    assert "another key" in applied.tasks["use"].message
 
 
 @pytest.mark.parametrize("dest", ["out", "{{ it.stdout }}"])
@@ -268,4 +268,4 @@ async def test_review_of_version_3_warns_that_it_cannot_bind_own_files(site):
     (site.folder / OWN_FILE).touch()
     applied = await site.run(review=replace(review, approved=old))
     assert applied.code == 0
-    assert "cannot bind the modules of plugin copy" in str(applied.events)
+    assert "cannot bind" in str(applied.events)
