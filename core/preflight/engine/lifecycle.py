@@ -217,6 +217,7 @@ class Engine:
             emit=self.bus.emit,
             read_only=read_only or bool(key_problem),
             key_problem=key_problem,
+            others=prepared.other_playbooks(Digests(key)),
         )
         self.bus.add_sink(recorder)
         return key, recorder

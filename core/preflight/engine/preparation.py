@@ -47,7 +47,9 @@ from preflight.project.root import project_folder
 from preflight.project.settings import Settings
 from preflight.request import Request
 from preflight.run.inputs.bundled_sources import VerifyFolder
+from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, state_paths
+from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
@@ -109,6 +111,26 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         working_dir = request.folder or Path.cwd()
         file = working_dir / request.state_file if request.state_file is not None else None
         return state_paths(self.project.folder, working_dir, file, single_target=self.single_target)
+
+    def other_playbooks(self, digests: Digests) -> OtherPlaybooks:
+        """Return the playbooks whose state may concern this one's tasks. They load on demand."""
+
+        def load(name: str) -> Playbook | None:
+            path = self.project.folder / name
+            if not os.path.isfile(path):
+                return None
+            return _load_playbook(path, path.parent, self.discovery.names, locate)[0]
+
+        return OtherPlaybooks(
+            self.state_paths,
+            self.playbook_name,
+            self.playbook,
+            digests,
+            project=self.project,
+            hosts=[plan.host for plan in self.plans],
+            overrides=_overrides(self.request),
+            load=load,
+        )
 
     @cached_property
     def conflicts(self) -> Conflicts:

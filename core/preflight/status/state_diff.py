@@ -21,6 +21,7 @@ from preflight.run.state.digests import CONTENT_SUFFIX, Digests, read_key
 from preflight.run.state.files import StatePaths, read_state
 from preflight.run.state.model import PlaybookState, TaskState
 from preflight.run.state.old_formats import UNKNOWN
+from preflight.run.state.other_playbooks import OtherState
 from preflight.run.state.triggers import Handlers
 
 Verdict = Literal["new", "changed", "unfinished", "same", "removed"]
@@ -69,6 +70,7 @@ async def diff_states(
     paths, playbook = prepared.state_paths, prepared.playbook
     digests = Digests(read_key(paths.folder))
     handlers = Handlers(playbook.tasks, digests)
+    other_playbooks = prepared.other_playbooks(digests)
     bases = basis_digests(prepared, digests)
     secrets = Secrets()
     prepared.vault.mask_with(secrets.add)
@@ -82,10 +84,20 @@ async def diff_states(
             if state.playbook in ("", prepared.playbook_name):
                 stored |= state.tasks
                 due |= owed_tasks(state, handlers)
+        others = list(other_playbooks.states(target, only_unfinished=False))
+        removed = _removed_tasks(plan, stored, others)
+        for other in others:
+            owed = owed_tasks(other.state, other.handlers)
+            for theirs, ours in other.same_tasks.items():
+                if theirs in owed:
+                    due.add(ours)
+                result = other.state.tasks.get(theirs)
+                if result is not None and (ours not in stored or result.at > stored[ours].at):
+                    stored[ours] = result
         scopes = _scopes(prepared, plan, dict(facts.get(target, {})))
         rows = comparisons[target] = []
         for task in plan.tasks:
-            before = stored.pop(task.key, None)
+            before = stored.get(task.key)
             if (not task.on_change or task.key in due) and may_run(task, plan, scopes):
                 module = module_inputs(task.module, prepared.discovery, playbook.plugins)
                 inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
@@ -99,9 +111,32 @@ async def diff_states(
                 rows.append(row._replace(verdict="unfinished") if is_owed else row)
         rows += [
             TaskComparison("removed", key, before.name, before.module, (), before)
-            for key, before in sorted(stored.items())
+            for key, before in removed
         ]
     return comparisons
+
+
+def _removed_tasks(
+    plan: TargetPlan, stored: Mapping[str, TaskState], others: Sequence[OtherState]
+) -> list[tuple[str, TaskState]]:
+    """Return the tasks that were applied with the playbook or with an import, and are now gone.
+
+    An apply forgets such tasks only in its own state. So those of an import are left out once all
+    of the playbook has been applied after them.
+    """
+    keys = {task.key for task in plan.tasks}
+    removed = [(key, before) for key, before in stored.items() if key not in keys]
+    regular = (task.key for task in plan.tasks if not task.on_change)
+    applied_at = min((stored[key].at for key in regular if key in stored), default="")
+    for other in others:
+        if not other.is_imported:
+            continue
+        listed = {(qualified_name(key, before.name), before.module) for key, before in removed}
+        for key, before in other.state.tasks.items():
+            is_listed = (qualified_name(key, before.name), before.module) in listed
+            if key not in other.task_keys and before.at > applied_at and not is_listed:
+                removed.append((key, before))
+    return sorted(removed, key=lambda entry: entry[0])
 
 
 def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> Scopes:
@@ -115,7 +150,7 @@ def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> S
 def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
     """Return the keys of the handlers that are due, and of the tasks that are half applied."""
     due = (key for trigger in state.pending_triggers() for key in handlers.find(trigger, state))
-    return {*due, *state.in_progress, *(key for key, task in state.tasks.items() if task.partial)}
+    return {*due, *(key for key, _ in state.half_applied())}
 
 
 def may_run(task: TaskSpec, plan: TargetPlan, scopes: Scopes) -> bool:

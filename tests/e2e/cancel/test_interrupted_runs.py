@@ -1,5 +1,6 @@
 """Property: interrupting a run at any event and applying again equals one uninterrupted run.
 
+Either run may be one of ``all.yml``, which imports the playbook.
 PREFLIGHT_TEST_SEEDS sets the number of generated playbooks.
 """
 
@@ -15,6 +16,7 @@ from tests.support.preloaded import PreloadedProcess
 from tests.support.waiting import TIMEOUT_S
 
 SEEDS = int(os.environ.get("PREFLIGHT_TEST_SEEDS", "25"))
+PLAYBOOKS = [("site.yml", "site.yml"), ("site.yml", "all.yml"), ("all.yml", "site.yml")]
 
 # Runs inside the command. The delay lets the signal land in the middle of an operation.
 INTERRUPT = """
@@ -91,12 +93,13 @@ def create_project(folder, tasks, targets, files):
     hosts = [{"name": target, "transport": "local"} for target in targets]
     (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
     (folder / "site.yml").write_text(json.dumps({"tasks": tasks}))
+    (folder / "all.yml").write_text("import: [site.yml]")
     return folder
 
 
-def apply(folder, run_id, *flags, interrupt=""):
+def apply(folder, run_id, *flags, playbook="site.yml", interrupt=""):
     """Apply the playbook and return the recorded events."""
-    args = ["apply", "site.yml", "--run-id", run_id, *flags]
+    args = ["apply", playbook, "--run-id", run_id, *flags]
     with PreloadedProcess(
         args, folder, environment(folder), session=True, first=interrupt
     ) as process:
@@ -124,7 +127,9 @@ def test_next_apply_completes_an_interrupted_run(tmp_path, seed):
         delay_s=rng.choice([0, rng.uniform(0, 0.005)]),
     )
 
-    events = apply(project, "first", *flags, interrupt=interrupt) + apply(project, "second")
+    first, second = PLAYBOOKS[seed % len(PLAYBOOKS)]
+    events = apply(project, "first", *flags, playbook=first, interrupt=interrupt)
+    events += apply(project, "second", playbook=second)
 
     assert snapshot(project) == snapshot(reference)
     handlers = {task["name"] for task in tasks if "on_change" in task}
@@ -138,5 +143,9 @@ def test_next_apply_completes_an_interrupted_run(tmp_path, seed):
             restarted = (project / "out" / target / handler).read_text() != "never restarted"
             assert restarted == (handler in due)
             assert completions[target, handler] <= 1
-        state = project / ".preflight/state" / target / "site.yml.json"
-        assert json.loads(state.read_text()).keys().isdisjoint({"due", "in_progress"})
+        folder = project / ".preflight/state" / target
+        assert (folder / f"{second}.json").exists()
+        for path in folder.glob("*.yml.json"):
+            state = json.loads(path.read_text())
+            assert state.keys().isdisjoint({"due", "in_progress"})
+            assert not any("partial" in task for task in state.get("tasks", {}).values())

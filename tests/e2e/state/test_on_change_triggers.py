@@ -5,7 +5,7 @@ import signal
 
 import pytest
 
-from tests.support.command import RunningCommand
+from tests.support.command import RunningCommand, preflight
 from tests.support.site import Site, sh
 from tests.support.waiting import wait_until
 
@@ -116,19 +116,50 @@ def test_renamed_playbook_or_target_is_reported(site):
     assert "still due on here (restart), but that target" in site.run("apply", "new.yml")
 
 
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_importing_playbook_shows_and_runs_a_due_handler(site, processes):
+    site.targets("a", "b")
+    site.write("all.yml", "import: [site.yml]")
+    site.playbook(
+        {"name": "conf", **sh("touch {{ target.name }}", creates="{{ target.name }}")}, RESTART
+    )
+    site.apply("--skip-tags", "late")
+    site.run("check", "all.yml", "--exit-code", "--save", "seen", code=4)
+    assert "pending" in site.run("status")
+    site.run("apply", "--reviewed", "seen", "--processes", processes)
+    assert "pending" not in site.run("status")
+    site.apply()
+    assert site.read("log") == "rr"
+
+
+def test_handler_that_another_playbook_made_due_after_the_review_is_not_run(site):
+    site.write("all.yml", "import: [site.yml]")
+    site.write("conf", "new")
+    site.playbook(CONF, RESTART)
+    site.run("check", "all.yml", "--save", "seen")
+    site.write("conf", "old")
+    leave_restart_due(site)
+    preflight(site.folder, "apply", "--reviewed", "seen")
+    assert site.read("log") is None
+    site.apply()
+    assert site.read("log") == "r"
+
+
+@pytest.mark.parametrize("other", ["site.yml", "all.yml"])
 @pytest.mark.parametrize("killed", [False, True])
-def test_concurrent_run_neither_repeats_nor_clears_a_trigger(site, killed):
+def test_concurrent_run_neither_repeats_nor_clears_a_trigger(site, killed, other):
     site.playbook(CONF, PAUSE, RESTART)
+    site.write("all.yml", "import: [site.yml]")
     with RunningCommand(site.folder, ["apply", "site.yml"], events=True) as first:
         wait_until((site.folder / "paused").exists)
-        site.apply()
+        site.run("apply", other)
         assert site.read("log") is None
         if killed:
             first.process.kill()
         else:
             site.write("go", "")
         assert first.finish() == (-signal.SIGKILL if killed else 0)
-    site.apply()
+    site.run("apply", other)
     assert site.read("log") == "r"
 
 

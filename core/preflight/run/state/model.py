@@ -70,3 +70,8 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     def pending_triggers(self) -> list[Trigger]:
         """Return the triggers, deriving them from ``due`` for files written by version 0.1."""
         return self.triggers or [Trigger(handler=key, name=key) for key in self.due]
+
+    def half_applied(self) -> list[tuple[str, PartialApply]]:
+        """Return the guarded tasks that failed, and then those in progress, with their keys."""
+        failed = [(key, task.partial) for key, task in self.tasks.items() if task.partial]
+        return [*failed, *self.in_progress.items()]

@@ -43,6 +43,8 @@ class TargetProgress(msgspec.Struct):
     """The guarded tasks that this run is applying."""
     inherited: dict[str, PartialApply] = {}
     """The guarded tasks that earlier runs left half applied."""
+    stored_elsewhere: set[str] = set()
+    """Those of them that are still in the state of another playbook."""
     finished_items: dict[str, list[int]] = {}
     incomplete: dict[str, _IncompletePaths] = {}
 
@@ -56,6 +58,14 @@ class TargetProgress(msgspec.Struct):
                 self.triggers.add((handler, trigger.cause))
                 self.maybe_changed.add(trigger.cause)
                 self.due.add(handler)
+
+    def taken_over(self) -> dict[str, PartialApply]:
+        """Return the half-applied tasks of other playbooks that this run has begun or finished."""
+        return {
+            key: self.inherited[key]
+            for key in self.stored_elsewhere.copy()
+            if key in self.in_progress or key in self.results
+        }
 
     def items(self, handler: str, cause: str) -> list[str]:
         """Return the digests of the loop items whose change the handler has yet to see."""

@@ -18,6 +18,8 @@ Concurrent runs neither act on a trigger that has a live owner, nor remove it.
 
 A task with a *guard path*, whose existence shows that it is done, is saved as in progress before
 its change in the same way. If it fails or its run dies, the next run does not trust that path.
+
+The later run may be one of another playbook with the same task: see ``other_playbooks.py``.
 """
 
 from __future__ import annotations
@@ -43,6 +45,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
 from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
+from preflight.run.state.other_playbooks import OtherPlaybooks, OtherState
 from preflight.run.state.progress import TargetProgress
 from preflight.run.state.triggers import Handlers
 
@@ -84,6 +87,7 @@ class StateRecorder:
         emit: Callable[[Event], None],
         read_only: bool,
         key_problem: str = "",
+        others: OtherPlaybooks | None = None,
     ) -> None:
         self._paths = paths
         self._playbook = playbook
@@ -99,6 +103,7 @@ class StateRecorder:
         self._emit = emit
         self._read_only = read_only
         self._key_problem = key_problem
+        self._others = others
         self._progress: defaultdict[str, TargetProgress] = defaultdict(TargetProgress)
         self._unsaved: dict[str, None] = {}  # an ordered set of targets
         self._timer: asyncio.TimerHandle | None = None
@@ -126,13 +131,17 @@ class StateRecorder:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
             return {}
-        failed = {key: task.partial for key, task in state.tasks.items() if task.partial}
-        inherited = self._progress[target].inherited = {
+        elsewhere: dict[str, PartialApply] = {}
+        for other in self._other_states(target):
+            elsewhere |= other.half_applied(self._is_alive)
+        progress = self._progress[target]
+        progress.inherited = {
             key: partial
-            for key, partial in (*failed.items(), *state.in_progress.items())
+            for key, partial in (*elsewhere.items(), *state.half_applied())
             if partial.creates == self._guard_paths.get(key) and not self._is_alive(partial.owner)
         }
-        return dict(inherited)
+        progress.stored_elsewhere = elsewhere.keys() & progress.inherited.keys()
+        return dict(progress.inherited)
 
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
@@ -165,6 +174,8 @@ class StateRecorder:
         except ConfigError:  # reported when the state is saved
             return {} if handler in progress.due else None
         triggers, _ = self._foreign_triggers(state)
+        for other in self._other_states(target):
+            triggers.update(other.triggers_of(handler, self._is_alive))
         if any(trigger.handler == handler and not trigger.owner for trigger in triggers):
             if self._read_only:
                 progress.adopt(handler, triggers)
@@ -282,6 +293,9 @@ class StateRecorder:
             raise ConfigError(f"{path} holds the state of {state.playbook}: specify another file")
         return state
 
+    def _other_states(self, target: str) -> list[OtherState]:
+        return list(self._others.states(target)) if self._others else []
+
     def _write(
         self, target: str, progress: TargetProgress, *, handler_to_adopt: str = ""
     ) -> _WriteOutcome:
@@ -297,8 +311,21 @@ class StateRecorder:
             with lock_state(path):
                 stored = self._read(target)
                 foreign, warnings = self._foreign_triggers(stored)
-                progress.adopt(handler_to_adopt, foreign)
+                previous_holders: list[OtherState] = []
+                if handler_to_adopt:
+                    for other in self._other_states(target):
+                        if triggers := other.triggers_of(handler_to_adopt, self._is_alive):
+                            foreign.update(triggers)
+                            previous_holders.append(other)
+                    progress.adopt(handler_to_adopt, foreign)
+                taken = progress.taken_over()  # before the merge, which must include them
                 write_state(path, self._merge(stored, progress, foreign))
+                for other in previous_holders:
+                    other.remove_triggers_of(handler_to_adopt, self._is_alive)
+                if taken:
+                    for other in self._other_states(target):
+                        other.remove_half_applied(taken, self._is_alive)
+                    progress.stored_elsewhere.difference_update(taken)
         except OSError as exc:
             return _WriteOutcome(problem=f"{path}: {exc.strerror}")
         except ConfigError as exc:
@@ -346,9 +373,8 @@ class StateRecorder:
                 continue
             if self._is_alive(trigger.owner):
                 triggers.add(trigger)
-            elif handlers := self._handlers.find(trigger, state):
-                for key in handlers:
-                    triggers.add(self._handlers.trigger(key, trigger.cause, items=trigger.items))
+            elif released := self._handlers.released(trigger, state):
+                triggers.update(released)
             else:
                 warnings.append(
                     f"on_change task {trigger.name!r} was due on {state.target} but is no longer "

@@ -43,6 +43,14 @@ class Handlers:
             items=tuple(sorted(set(items))) if cause in task.reads else (),
         )
 
+    def includes(self, key: str) -> bool:
+        return key in self._tasks
+
+    def released(self, trigger: Trigger, state: PlaybookState) -> list[Trigger]:
+        """Return a stored trigger without its owner, for each handler that :meth:`find` finds."""
+        handlers = self.find(trigger, state)
+        return [self.trigger(key, trigger.cause, items=trigger.items) for key in handlers]
+
     def find(self, trigger: Trigger, state: PlaybookState) -> list[str]:
         """Return the current keys of a stored trigger's handler, or none if it is gone.
 
