@@ -128,13 +128,15 @@ def _removed_tasks(
     removed = [(key, before) for key, before in stored.items() if key not in keys]
     regular = (task.key for task in plan.tasks if not task.on_change)
     applied_at = min((stored[key].at for key in regular if key in stored), default="")
+    # A task with a name of its own may only have moved to another file.
+    named = [(task.key, task) for task in plan.tasks if task.name != task.module]
     for other in others:
         if not other.is_imported:
             continue
-        listed = {(qualified_name(key, before.name), before.module) for key, before in removed}
+        known = {(qualified_name(key, task.name), task.module) for key, task in (*named, *removed)}
         for key, before in other.state.tasks.items():
-            is_listed = (qualified_name(key, before.name), before.module) in listed
-            if key not in other.task_keys and before.at > applied_at and not is_listed:
+            is_known = (qualified_name(key, before.name), before.module) in known
+            if key not in other.task_keys and before.at > applied_at and not is_known:
                 removed.append((key, before))
     return sorted(removed, key=lambda entry: entry[0])
 

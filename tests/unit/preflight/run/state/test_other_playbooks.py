@@ -197,6 +197,13 @@ async def test_diff_lists_a_task_that_left_an_import_once_until_the_next_apply(m
     assert await museum.diff("site") == []
 
 
+async def test_diff_does_not_call_a_task_removed_that_moved_to_the_importer(museum):
+    await museum.apply("players")
+    museum.write("players", vars=VARS)
+    museum.write("site", CONF, RESTART, imports=["players.yml"])
+    assert await museum.diff("site") == [("conf", "new")]
+
+
 @pytest.mark.parametrize("seed", range(4))
 async def test_any_history_restarts_exactly_when_a_change_is_waiting(museum, seed):
     rng = random.Random(seed)
