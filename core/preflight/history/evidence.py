@@ -53,6 +53,10 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
     keys_checksum: int | None = None
     step: int = 0
 
+    @property
+    def is_unfinished_apply(self) -> bool:
+        return self.mode == "apply" and self.status == "unfinished"
+
 
 class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """What a run found for one task. It was in order, unless it ``differs`` or is ``incomplete``.
@@ -78,7 +82,11 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """The last value that an apply gave to one aspect of an object."""
+    """The last value that an apply set out to give to one aspect of an object.
+
+    A loop that changes any item counts for all of them. The value is empty if the task did not
+    complete, and for a mark on a path.
+    """
 
     value: str
     step: int
@@ -118,15 +126,24 @@ class Ledger(msgspec.Struct, omit_defaults=True):
     """A target's attempts by playbook, its evidence by basis, and its writes by what they set.
 
     Evidence is not tied to a task's name or playbook, so it survives renames, and holds for every
-    playbook that imports the task.
+    playbook that imports the task. ``displaced_applies`` has, by run ID, the steps of the
+    unfinished applies whose attempt a later run has replaced.
     """
 
     step: int = 0
     attempts: dict[str, Attempt] = {}
     evidence: dict[str, Evidence] = {}
     writes: dict[str, Write] = {}
+    displaced_applies: dict[str, int] = {}
+
+    def unfinished_applies(self) -> dict[str, int]:
+        """Return the first step of each apply that has died or is still running, by run ID."""
+        latest = (each for each in self.attempts.values() if each.is_unfinished_apply)
+        return self.displaced_applies | {attempt.run_id: attempt.step for attempt in latest}
 
     def begin_run(self, run: Run, at: str, checksum: int | None) -> None:
+        if (last := self.attempts.get(run.playbook)) is not None and last.is_unfinished_apply:
+            self.displaced_applies[last.run_id] = last.step
         self.step += 1
         self.attempts[run.playbook] = Attempt(
             at, run.run_id, run.mode, status="unfinished", keys_checksum=checksum, step=self.step
@@ -156,15 +173,19 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             return
         self.evidence.pop(legacy_identity(run.playbook, event.task), None)
         entry, previous = _in_order(run, event), self.evidence.get(_identity(event.basis))
-        differed = previous is not None and previous.differs
+        differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
             and previous.incomplete is Cause.DIED
             and previous.run_id == run.run_id
         )
+        # A loop that is ok or changed has a reason if an item was ignored or could not tell.
+        is_complete = event.status in ("ok", "changed") and not event.reason
+        if previous is not None and has_begun_change and not is_complete:
+            self._forget_written_values(previous.step)
         if _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True))
-        elif event.status in ("ok", "changed"):
+        elif is_complete:
             self._add(replace(entry, was_applied=has_begun_change))
         elif event.reason == Reason.WHEN_FALSE:
             self._add(replace(entry, was_applied=has_begun_change, is_disabled=True))
@@ -175,6 +196,11 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         elif has_begun_change:  # a check that is cancelled leaves the older evidence in place
             self._add(replace(entry, differs=differed, incomplete=Cause.CANCELLED))
 
+    def _forget_written_values(self, step: int) -> None:
+        for claim, write in self.writes.items():
+            if write.step == step:
+                self.writes[claim] = replace(write, value="")
+
     def _finish_without_basis(self, run: Run, event: TaskFinished) -> None:
         """Handle a task that was not examined, or the record of an earlier release."""
         if _would_change(run, event) or event.reason == Reason.NOT_AS_REVIEWED:
@@ -184,6 +210,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
 
     def finish_target(self, run: Run, event: TargetFinished) -> None:
         """Complete the attempt, and forget removed tasks and the oldest bases of the others."""
+        self.displaced_applies.pop(run.run_id, None)
         attempt = self.attempts.get(run.playbook)
         if attempt is not None and attempt.run_id == run.run_id:
             self.attempts[run.playbook] = replace(attempt, status=event.status)

@@ -73,8 +73,8 @@ async def assess(
     assessments: dict[str, Assessment] = {}
     for status in targets:
         ledger, sighting, history = status.history.read_ledger(), status.sighting, status.history
-        live = {attempt.run_id for attempt in ledger.attempts.values() if is_live(attempt.run_id)}
-        assessor = _Assessor(status, ledger, live)
+        run_ids = [*ledger.displaced_applies, *(each.run_id for each in ledger.attempts.values())]
+        assessor = _Assessor(status, ledger, live=set(filter(is_live, run_ids)))
         for playbook in playbooks.meant_for(status, ledger):
             if isinstance(playbook, LoadedPlaybook):
                 await assessor.add_playbook(playbook)
@@ -111,6 +111,7 @@ class _Task(NamedTuple):
     inputs: TaskInputs
     ledger: Ledger
     last_write_step: int
+    last_dead_apply_step: int
     earlier: Mapping[str, _Verdict]
 
     @property
@@ -125,11 +126,13 @@ class _Task(NamedTuple):
 
 
 def _a_later_apply_died(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """It may have changed anything, without a record."""
+    """An apply of any playbook may have changed anything, since a power cut loses its record."""
     attempt = task.attempt
-    if attempt is None or (attempt.mode, attempt.status) != ("apply", "unfinished"):
-        return None
-    return found.uncertain(Cause.DIED, attempt) if entry.step < attempt.step else None
+    if attempt is not None and attempt.is_unfinished_apply and entry.step < attempt.step:
+        return found.uncertain(Cause.DIED, attempt)  # reported as running while it is
+    if entry.step < task.last_dead_apply_step:
+        return found.uncertain(Cause.UNVERIFIED, entry)
+    return None
 
 
 def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
@@ -256,6 +259,8 @@ class _Assessor:
                 self._by_definition.setdefault(entry.basis.task, []).append((entry.basis, entry))
         self._examined_keys = {(entry.playbook, entry.key) for entry in ledger.evidence.values()}
         self._last_write_step = max((write.step for write in ledger.writes.values()), default=0)
+        dead = [step for run_id, step in ledger.unfinished_applies().items() if run_id not in live]
+        self._last_dead_apply_step = max(dead, default=0)
         self._playbooks: dict[str, str] = {}
         self._pending: dict[object, PendingTask] = {}
         self._uncertainties: dict[tuple[Cause, str], Uncertainty] = {}
@@ -290,7 +295,14 @@ class _Assessor:
         verdicts: dict[str, _Verdict] = {}
         for spec in plan.tasks:
             inputs = playbook.inputs(spec, scopes.of(spec))
-            task = _Task(playbook, inputs, self._ledger, self._last_write_step, verdicts)
+            task = _Task(
+                playbook=playbook,
+                inputs=inputs,
+                ledger=self._ledger,
+                last_write_step=self._last_write_step,
+                last_dead_apply_step=self._last_dead_apply_step,
+                earlier=verdicts,
+            )
             verdicts[spec.key] = await self._judge(task, plan, is_owed=spec.key in owed)
             self._report(task, verdicts[spec.key])
         entries = [each.evidence for each in verdicts.values() if each.evidence is not None]

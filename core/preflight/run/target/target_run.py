@@ -69,6 +69,7 @@ class TargetRun:
         self._name = plan.host.name
         self._start = time.monotonic()
         self._outcomes = Outcomes(plan, dry_run=context.dry_run)
+        self._may_have_changed = False
         self._is_held_back = False
         self._has_unreviewed_health = False
         self._health_digest = ""
@@ -262,11 +263,9 @@ class TargetRun:
     ) -> HealthChecked | None:
         if not self._plan.health:
             return None
-        counts = self.counts
-        has_changed = bool(counts.changed or counts.failed or counts.ignored)
         try:
             async with context.control.scope(self._name):
-                if phase == "after" and has_changed and not context.dry_run:  # so have the facts
+                if phase == "after" and self._may_have_changed:  # so may the facts
                     context = replace(context, scope=await self._build_scope(context.target))
         except Stopped:
             return None
@@ -389,6 +388,7 @@ class TargetRun:
                 target_context.results[spec.key] = result
             may_have_changed = task_run.report.has_changed or status not in ("ok", "skipped")
             if may_have_changed and not target_context.dry_run:
+                self._may_have_changed = True
                 prefetcher.invalidate(index if status == "changed" else None)
             unapplied.update(task_run.report.unapplied)
             self._outcomes.record(

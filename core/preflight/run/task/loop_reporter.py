@@ -1,4 +1,9 @@
-"""Report each item of a ``for_each`` task, and combine their statuses into that of the task."""
+"""Report each item of a ``for_each`` task, and combine their statuses into that of the task.
+
+The task has the first status in ``_PRECEDENCE`` that any item has, except that a review's refusal
+of an item skips it unless another item failed. The status may hide an item that is not in order, so
+the task then has that item's ``reason``, even if it is ``ok`` or ``changed``.
+"""
 
 from __future__ import annotations
 
@@ -41,8 +46,8 @@ class LoopReporter:
         self._planned_chars = 0
         self._needs_restart: dict[int, bool | None] = {}
         self._first_failure: tuple[int, PreflightError] | None = None
-        self._refusal: ReviewError | None = None
-        self._skip_reason = Reason.WHEN_FALSE
+        self._first_refusal: tuple[int, ReviewError] | None = None
+        self._cannot_tell = False
         self._last_progress = 0.0
         self._finished_count = 0
         self._reported_count = -1
@@ -66,8 +71,7 @@ class LoopReporter:
             self._report.unapplied |= touches_of(changes)
             self._finish_item(index, "changed", message=result.message, changes=changes)
         elif result.cannot_tell:
-            self._skip_reason = Reason.CANNOT_TELL
-            self._finish_item(index, "skipped", reason=Reason.CANNOT_TELL, message=result.message)
+            self._skip_undecided(result)
         else:
             caveat = ", unless an earlier item changes that" if result.provisional else ""
             self._finish_item(index, "ok", message=result.message + caveat, changes=changes)
@@ -89,6 +93,8 @@ class LoopReporter:
         planned = self._planned.pop(index, [])
         if result.failure is not None:
             self._fail(index, result.failure)
+        elif result.cannot_tell:
+            self._skip_undecided(result)
         elif not result.changed or (second_check is not None and not second_check.needs_change):
             self._finish_item(index, "ok", message=result.message)
         else:
@@ -100,19 +106,25 @@ class LoopReporter:
         self._emit_progress()
 
     def finish(self) -> Status:
-        report, status, summary = self._report, self._status(), self._summary()
+        report, status = self._report, self._status()
         known = [needed for needed in self._needs_restart.values() if needed is not None]
         report.needs_restart = any(known) if known else None
-        if self._refusal is not None and status != "failed":
-            return report.refused(self._refusal)
-        if status == "skipped":
-            return report.finished(status, reason=self._skip_reason, message=summary)
-        if self._first_failure is None:
-            return report.finished(status, message=summary)
-        index, exc = self._first_failure
-        label = escape_controls(self._items.loop.label(index) or str(index))
-        error = f"{summary}; first: item {label}: {report.describe(exc)}"
-        return report.finished(status, reason=exc.reason, error=error)
+        if self._first_refusal is not None:
+            index, refusal = self._first_refusal
+            report.refusal_reason = refusal.reason
+            if status != "failed":
+                if "changed" in self.statuses:
+                    report.note_change()
+                message = self._summary_with_item(index, refusal)
+                return report.finished("skipped", reason=refusal.reason, message=message)
+        if self._first_failure is not None:
+            index, exc = self._first_failure
+            error = self._summary_with_item(index, exc)
+            return report.finished(status, reason=exc.reason, error=error)
+        if self._cannot_tell:
+            return report.finished(status, reason=Reason.CANNOT_TELL, message=self._summary())
+        reason = Reason.WHEN_FALSE if status == "skipped" else ""
+        return report.finished(status, reason=reason, message=self._summary())
 
     def skip_remaining(self, reason: Reason) -> None:
         for index, status in enumerate(self.statuses):
@@ -138,6 +150,15 @@ class LoopReporter:
         counts = Counter(status_word(status, dry_run=dry_run) for status in self.statuses)
         return ", ".join(f"{count} {status}" for status, count in counts.items()) or "no items"
 
+    def _summary_with_item(self, index: int, exc: PreflightError) -> str:
+        label = escape_controls(self._items.loop.label(index) or str(index))
+        return f"{self._summary()}; first: item {label}: {self._report.describe(exc)}"
+
+    def _skip_undecided(self, result: ItemResult) -> None:
+        self._cannot_tell = True
+        reason = Reason.CANNOT_TELL
+        self._finish_item(result.index, "skipped", reason=reason, message=result.message)
+
     def _visible_changes(self, result: ItemResult) -> list[Change]:
         if result.check is None:
             return self._ctx.hide_replaced_secrets(result.changes)
@@ -145,8 +166,8 @@ class LoopReporter:
 
     def _fail(self, index: int, exc: PreflightError, *, provisional: bool = False) -> None:
         if isinstance(exc, ReviewError):
-            self._refusal = exc
-            self._finish_item(index, "skipped", reason=exc.reason)
+            self._first_refusal = self._first_refusal or (index, exc)
+            self._finish_item(index, "skipped", reason=exc.reason, message=exc.message)
             return
         changes = exc.changes if isinstance(exc, VerificationError) else []
         unapplied = self._ctx.unapplied

@@ -138,7 +138,7 @@ class TaskReport:
         else:
             self.output.end()
         self.has_changed |= status == "changed"
-        self._review.finish(status, reason, self.name)
+        self._review.finish(status, self.refusal_reason or reason, self.name)
         outlook = self._review.outlook if self._context.dry_run else None
         if status in ("failed", "cancelled"):
             outlook = None

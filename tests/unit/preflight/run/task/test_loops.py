@@ -15,8 +15,17 @@ from hypothesis import strategies as st
 
 from preflight.control import RunControl
 from preflight.errors import ModuleError, PreflightError, Reason
-from preflight.events import Change, ItemFinished, Phase, TaskFinished, TaskOutput, TaskProgress
+from preflight.events import (
+    Basis,
+    Change,
+    ItemFinished,
+    Phase,
+    TaskFinished,
+    TaskOutput,
+    TaskProgress,
+)
 from preflight.events.bus import Bus
+from preflight.history.evidence import Ledger, Run
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -35,6 +44,8 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.template import Scope
 from preflight.run.context import RunContext
+from preflight.run.review.refusal import ReviewError
+from preflight.run.review.target_review import TargetReview
 from preflight.run.runner import Runner, RunOptions
 from preflight.targets.local.target import LocalTarget
 from tests.support.events import Recorder
@@ -341,3 +352,51 @@ async def test_a_check_that_cannot_tell_is_skipped_and_not_ok(items, dry_run: bo
     assert [item[:2] for item in outcome.items.values()] == [
         ("skipped", "cannot-tell") for _ in items or ()
     ]
+
+
+class MixedModule(PerItemModule):
+    """Also has items that cannot tell, and items that a review refuses right before the change."""
+
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        if args["kind"] == "cannot tell":
+            return CheckResult(needs_change=False, message="no tool", cannot_tell=True)
+        return await super().check(args, ctx)
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        if args["kind"] == "refused":
+            raise ReviewError(Reason.NOT_AS_REVIEWED, f"{args['n']} differs")
+        return await super().apply(args, ctx)
+
+
+def mixed_items(*kinds: str) -> list[dict[str, object]]:
+    return [{"n": n, "kind": kind} for n, kind in enumerate(kinds)]
+
+
+@pytest.mark.parametrize("ignore_errors", [False, True])
+@pytest.mark.parametrize("first", ["ok", "changes"])
+@pytest.mark.parametrize(
+    "second", ["ok", "changes", "check fails", "apply fails", "cannot tell", "refused"]
+)
+async def test_a_loop_is_in_order_only_if_every_item_is(first, second, ignore_errors) -> None:
+    task = spec(mixed_items(first, second), ignore_errors=ignore_errors)
+    finished = (await run_async(MixedModule(), task)).task
+    ledger = Ledger()
+    event = msgspec.structs.replace(finished, basis=Basis(task="t", login="pc"))
+    ledger.finish_task(Run("run", "apply", "site.yml", frozenset(), {}), event)
+    (entry,) = ledger.evidence.values()
+    assert (not entry.differs and entry.incomplete is None) == (second in ("ok", "changes"))
+
+
+async def test_a_refused_loop_says_what_it_changed_and_why_each_item_was_refused() -> None:
+    outcome = await run_async(MixedModule(), spec(mixed_items("changes", "refused", "refused")))
+    task = outcome.task
+    assert (task.status, task.reason, task.partly_applied) == ("skipped", "not-as-reviewed", True)
+    assert task.message == "1 changed, 2 skipped; first: item 1: 1 differs"
+    assert [outcome.items[index][2] for index in (1, 2)] == ["1 differs", "2 differs"]
+
+
+async def test_a_failed_item_does_not_hide_a_refusal_from_later_tasks(monkeypatch) -> None:
+    refused: list[str] = []
+    monkeypatch.setattr(TargetReview, "note_refusal", lambda _, key, effects: refused.append(key))
+    outcome = await run_async(MixedModule(), spec(mixed_items("apply fails", "refused")))
+    assert (outcome.task.status, refused) == ("failed", ["t"])
