@@ -239,11 +239,20 @@ def masked_scopes(plan: TargetPlan) -> Scopes:
     return Scopes(Scope(vars=plan.vars, target=plan.host.names(), secret=lambda _: "***"))
 
 
-def always_pending(prepared: Prepared, plan: TargetPlan, pending: Collection[str]) -> set[str]:
-    """Return the ``pending`` tasks that every check reports, and those that follow from them."""
+def always_pending(
+    prepared: Prepared, plan: TargetPlan, pending: Collection[str], unchecked: Collection[str]
+) -> set[str]:
+    """Return the ``pending`` tasks that every check reports, and those that follow from them.
+
+    An ``on_change`` task whose causes are neither pending nor ``unchecked`` is not among them: an
+    earlier run left it due.
+    """
     playbook, scopes = prepared.playbook, masked_scopes(plan)
     keys: set[str] = set()
     for task in (task for task in plan.tasks if task.key in pending):
+        is_triggered = any(key in pending or key in unchecked for key in task.on_change)
+        if task.on_change and not is_triggered:
+            continue
         module = module_inputs(task.module, discovery=prepared.discovery, configs=playbook.plugins)
         inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
         if not keys.isdisjoint([*task.on_change, *task.reads]) or always_changes(inputs):

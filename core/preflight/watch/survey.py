@@ -19,7 +19,7 @@ from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import connect, mask_credentials
 from preflight.engine.validation import blocking_errors
-from preflight.errors import ConfigError, PreflightError, Problem, TargetOfflineError
+from preflight.errors import ConfigError, PreflightError, Problem, Reason, TargetOfflineError
 from preflight.events import (
     Event,
     HealthChecked,
@@ -220,6 +220,7 @@ class _PlaybookCheck:
         self._timeout_s = timeout_s
         self._deadlines: dict[str, float] = {}  # of the targets that are being checked
         self._changes: defaultdict[str, dict[str, str]] = defaultdict(dict)  # task names by key
+        self._unchecked: defaultdict[str, set[str]] = defaultdict(set)  # task keys
         self._with_finding: set[str] = set()  # which explains why they end as failed
         self.cancelled: set[str] = set()
 
@@ -253,6 +254,8 @@ class _PlaybookCheck:
                     self._changes[target][event.task] = event.name
                 elif event.status == "failed":
                     self._with_finding.add(target)
+                elif event.status == "ignored" or event.reason == Reason.UNKNOWN_VALUE:
+                    self._unchecked[target].add(event.task)
             case HealthChecked() if not observation.is_unreachable:
                 observation.add_health(self._name, self._plans[target].health, event)
                 if event.verdict in ("unhealthy", "unknown"):
@@ -279,6 +282,7 @@ class _PlaybookCheck:
 
         # What an apply is about to change has not drifted.
         changes = self._changes.pop(target, None)
+        unchecked = self._unchecked.pop(target, ())
         if changes and not self._applies.is_due(target):
-            expected = always_pending(self._prepared, self._plans[target], changes)
+            expected = always_pending(self._prepared, self._plans[target], changes, unchecked)
             observation.add_drift(name, changes, expected)

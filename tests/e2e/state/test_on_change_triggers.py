@@ -132,6 +132,23 @@ def test_importing_playbook_shows_and_runs_a_due_handler(site, processes):
     assert site.read("log") == "rr"
 
 
+@pytest.mark.parametrize("watched", ["site.yml", "all.yml"])
+def test_watch_reports_a_handler_that_was_left_due(site, watched):
+    site.write("all.yml", "import: [site.yml]")
+    leave_restart_due(site)
+    outcome = preflight(site.folder, "watch", watched)
+    assert outcome.code != 0
+    assert f"{watched} would change: restart" in outcome.out + outcome.err
+    site.run("apply", watched)
+    site.run("watch", watched)
+
+
+def test_watch_does_not_count_the_handler_of_a_command_that_runs_every_time(site):
+    site.playbook({"name": "conf", **sh("true")}, RESTART)
+    site.apply()
+    site.run("watch", "site.yml")
+
+
 def test_handler_that_another_playbook_made_due_after_the_review_is_not_run(site):
     site.write("all.yml", "import: [site.yml]")
     site.write("conf", "new")
