@@ -30,7 +30,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--reviewed",
         type=Path,
         metavar="FILE",
-        help="apply only the changes that check --save wrote to FILE",
+        help="apply only what check --save wrote to FILE, which names the playbook and targets",
     )
     add_rollout_flags(parser)
     add_bundle_flags(parser)

@@ -194,7 +194,7 @@ def builtin_inputs(name: str) -> ModuleInputs:
         builtin.optional_sources,
         builtin.templates,
         is_command=builtin.is_command,
-        waits=builtin.waits,
+        only_waits=builtin.only_waits,
         check_sources=builtin.check_sources,
         effects=builtin.effects,
         intent=builtin.intent,

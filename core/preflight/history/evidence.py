@@ -162,7 +162,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             identity: entry for identity, entry in self.evidence.items() if not is_same_task(entry)
         }
         if event.basis is not None:
-            self._add(replace(_in_order(run, event), differs=True, incomplete=Cause.DIED))
+            self._add(replace(_entry_for(run, event), differs=True, incomplete=Cause.DIED))
             for claim, value in event.claims.items():
                 self.writes[claim] = Write(value, self.step, event.name, event.ts, run.run_id)
 
@@ -172,7 +172,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             self._finish_without_basis(run, event)
             return
         self.evidence.pop(legacy_identity(run.playbook, event.task), None)
-        entry, previous = _in_order(run, event), self.evidence.get(_identity(event.basis))
+        entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
         differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
@@ -204,7 +204,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
     def _finish_without_basis(self, run: Run, event: TaskFinished) -> None:
         """Handle a task that was not examined, or the record of an earlier release."""
         if _would_change(run, event) or event.reason == Reason.NOT_AS_REVIEWED:
-            self._add(replace(_in_order(run, event), differs=True))
+            self._add(replace(_entry_for(run, event), differs=True))
         elif event.status in ("ok", "changed") or event.reason in _NOT_NEEDED:
             self.evidence.pop(legacy_identity(run.playbook, event.task), None)
 
@@ -230,7 +230,8 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         self.evidence[identity] = replace(entry, step=self.step)
 
 
-def _in_order(run: Run, event: TaskStarted | TaskFinished) -> Evidence:
+def _entry_for(run: Run, event: TaskStarted | TaskFinished) -> Evidence:
+    """Return the entry for a task, without any difference or failure yet."""
     return Evidence(
         playbook=run.playbook,
         key=event.task,

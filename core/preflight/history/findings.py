@@ -1,4 +1,4 @@
-"""What is known about a target and today's playbooks: what is pending, and what is uncertain."""
+"""What the status finds for a target and today's playbooks: what is pending or uncertain."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ class Cause(StrEnum):
     DIED = "died"
     MISSED = "missed"  # an apply did not reach the target
     NO_LOGIN = "no_login"
-    REFUSED = "refused"
+    REFUSED = "refused"  # the whole run; a task that a review refused is pending instead
     FAILED = "failed"
     CANCELLED = "cancelled"
     RUNNING = "running"
@@ -75,6 +75,6 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     was_left_out: bool = False
 
     @property
-    def is_in_order(self) -> bool:
-        """Whether every task was found in order. False if no playbook is meant for the target."""
+    def has_nothing_pending(self) -> bool:
+        """Whether it has a playbook, and nothing is pending or uncertain. Health does not count."""
         return bool(self.playbooks) and not self.pending and not self.uncertainties

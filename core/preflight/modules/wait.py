@@ -191,7 +191,7 @@ BUILTIN = Builtin(
     validate=bind_wait,
     category="checks",
     effects=_effects,
-    waits=True,
+    only_waits=True,
     ansible={"wait_for": "{condition: port_open, target: 8080}"},
     param_hints={
         "host port": "write `{condition: port_open, target: 'localhost:80'}`",

@@ -12,10 +12,13 @@ in order, pending, or uncertain for some :class:`Cause`.
 3. Otherwise it was in order then. It still is, unless one of :data:`_EXPIRY_RULES` applies.
 
 Two kinds of task skip these steps. One with ``on_change`` is pending exactly while it is due, and
-so is any task that the target's state file lists as owed.
+so is any task that the target's state file lists as *owed*: due, or half applied.
 
-A target shows no pending changes only if it has a playbook and every task is in order. No rule
-contacts the target, so a change that was made there by hand shows after the next check.
+A target has nothing pending only if it has a playbook and every task is in order. Besides, its
+playbooks and state must load, no playbook's latest run was refused, its last login did not fail,
+and no restart is due. For the *state* ``in order``, ``state.py`` also asks for contact and health.
+
+No rule contacts the target, so a change that was made there by hand shows after the next check.
 """
 
 from __future__ import annotations

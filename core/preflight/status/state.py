@@ -37,7 +37,7 @@ def _has_failed(status: TargetStatus) -> bool:
     """A task has failed or a run has died, and the target has not been found in order since."""
     assessment, result = status.assessment, status.last_result
     if assessment is not None:
-        if assessment.is_in_order:
+        if assessment.has_nothing_pending:
             return False
         if any(uncertainty.is_failure for uncertainty in assessment.uncertainties):
             return True

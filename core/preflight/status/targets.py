@@ -107,10 +107,10 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
     @property
     def pending(self) -> int | None:
-        """The number of pending tasks. It is 0 only if the target is in order, and else None."""
+        """The number of pending tasks, or ``None`` if none is known to be but some may be."""
         if self.assessment is None:
             return None
-        return len(self.assessment.pending) or (0 if self.assessment.is_in_order else None)
+        return len(self.assessment.pending) or (0 if self.assessment.has_nothing_pending else None)
 
     @property
     def pending_at(self) -> str:

@@ -63,7 +63,7 @@ class Builtin(NamedTuple):
     """Whether a task is pending again right after its apply. Some params may be unrendered."""
     read_only: bool = False
     """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
-    waits: bool = False
+    only_waits: bool = False
     """Whether its apply only waits, up to the param ``timeout``, so it can be a health check."""
     expressions: tuple[str, ...] = ()
     """The params written like ``when``. The module gets a map from each expression to its value."""

@@ -33,7 +33,7 @@ def health_error(task: TaskSpec, builtins: Builtins) -> str:
                 "a health check must not change the target: move the command to 'tasks', "
                 "or set 'read_only: true' on it if it only reads"
             )
-    elif builtin is not None and not (builtin.read_only or builtin.waits):
+    elif builtin is not None and not (builtin.read_only or builtin.only_waits):
         return (
             f"{task.module} would change the target: move it to 'tasks'; a health check is "
             "wait, assert, stat, screen, debug, a command or a plugin"

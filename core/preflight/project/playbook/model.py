@@ -56,7 +56,7 @@ class ModuleSyntax(Protocol):
         ...
 
     @property
-    def waits(self) -> bool:
+    def only_waits(self) -> bool:
         """Whether its apply only waits."""
         ...
 

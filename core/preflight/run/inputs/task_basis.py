@@ -1,4 +1,4 @@
-"""Compute the *basis* of a task: digests of everything on the controller that decides its result.
+"""Compute the *basis* of a task: digests of what in the project decides its result.
 
 Each result is recorded with its basis. ``status`` computes the basis again from today's files, and
 trusts the result only while the two are equal. The basis has four parts:
@@ -10,7 +10,9 @@ trusts the result only while the two are equal. The basis has four parts:
 ``sources``    the content of the files and folders that it reads, whose names are stored
 =============  ==========================================================================
 
-None of them needs rendering or decrypting, so ``status`` needs neither a target nor a key.
+None of them needs rendering or decrypting, so ``status`` needs neither a target nor a key. A run
+records the digests of its plugins only once, so the history and the status add them to ``sources``
+later (``with_plugin``). Facts and other connection settings, such as those of SSH, are not covered.
 """
 
 from __future__ import annotations

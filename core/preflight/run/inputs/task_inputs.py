@@ -2,7 +2,8 @@
 
 The basis, the state's digests, the review's fingerprint and the module itself all take their values
 from one :class:`TaskInputs`, so they describe the same thing. Each value is computed when it is
-first needed and then kept. Only the review reads a source again, to notice a late edit.
+first needed and then kept, up to the limit in ``task_items.py``. Only the review reads a source
+again, to notice a late edit.
 """
 
 from __future__ import annotations
@@ -59,7 +60,7 @@ class ModuleInputs(NamedTuple):
     config: Mapping[str, object] = {}
     own_digests: Callable[[], Mapping[str, str]] = dict
     is_command: bool = False  # its params are the user's code
-    waits: bool = False
+    only_waits: bool = False
     check_sources: tuple[str, ...] = ()
     effects: Callable[[Args], Effects] = undeclared
     intent: Callable[[Args], str] | None = None

@@ -47,7 +47,15 @@ class ChangeGate:
     def authorize(
         self, index: int, check: CheckResult, losses: Mapping[str, str], *, after_failure: bool
     ) -> None:
-        """Raise :class:`ReviewError` unless the item may make the changes in ``check``."""
+        """Raise :class:`ReviewError` unless the item may make the changes in ``check``.
+
+        A diff that was not in the first check counts as this run's own work in three cases:
+
+        - The item follows one that overlaps it, and is no edit. Its diff could not be foreseen, so
+          any is accepted, even if someone else has just caused it.
+        - It is an edit, and finds exactly the content that this run left.
+        - After a failed attempt, an allowed change starts from another value.
+        """
         for name in check.collateral:
             if name not in self.collateral and name not in self._target.created:
                 raise unseen_deletion(name)

@@ -2,6 +2,10 @@
 
 That is the diff of each item, and a stamp of each file that is lost without appearing in the diff.
 For an item that could not be checked, it is the task's text and the stamps of its paths instead.
+
+A *stamp* is a file's size and modification time, not a hash. *Losses* are the stamps of the files
+that a change deletes or replaces. *Collateral* is the names of other things that it removes
+unasked, such as a conflicting package.
 """
 
 from __future__ import annotations

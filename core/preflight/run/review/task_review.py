@@ -1,7 +1,8 @@
 """The review of one task on one target. The package's docstring has the whole design.
 
 A fingerprint has two halves: a digest of the task's inputs on the controller (``bound_inputs.py``)
-and a digest of what its check found (``findings.py``). The pipeline calls, in this order:
+and a digest of what its check found (``findings.py``). One fingerprint covers all items of a loop.
+The pipeline calls, in this order:
 
 ======================  ======================================================================
 ``bind``                hashes the inputs; compares them at once if the check would run code
@@ -13,7 +14,7 @@ and a digest of what its check found (``findings.py``). The pipeline calls, in t
 ======================  ======================================================================
 
 A module passes the methods of :class:`ReviewGate` when it inspects the target again before its
-change, or reads a source. In an apply without a review, every method does nothing.
+change, or reads a source. In an apply without a review, nothing is hashed or refused.
 """
 
 from __future__ import annotations
@@ -93,12 +94,12 @@ class TaskReview:
         return self._old is not None
 
     @property
-    def needs_fresh_inspection(self) -> bool:
-        """Whether a change must inspect again. For a package, that would repeat a download."""
+    def forbids_cached_state(self) -> bool:
+        """Whether a change may not reuse its check. A package may, to save a download."""
         return self.is_enforced and self._findings.effects.reach == "declared"
 
     @property
-    def needs_second_check(self) -> bool:
+    def must_retest_guard(self) -> bool:
         """Whether a command must test again for the path that it would create."""
         if not (self.is_enforced and self._inputs.module.is_command):
             return False
@@ -167,7 +168,7 @@ class TaskReview:
 
     async def conclude(self, ctx: TaskContext, failure: PreflightError | None = None) -> None:
         """Complete the fingerprint, after the checks or instead of them."""
-        if self._inputs.module.waits:
+        if self._inputs.module.only_waits:
             self._wait_ctx = ctx
         if self._is_concluded or not (self._context.dry_run or self._is_current):
             return
@@ -232,7 +233,7 @@ class TaskReview:
                 self._findings.add_unchecked_effects()  # a dependent is skipped before its check
                 target.note_refusal(self._key, self._findings.effects)
             return
-        if self._inputs.module.waits:
+        if self._inputs.module.only_waits:
             effects = Effects()  # it changes nothing, so it leaves nothing unknown
         would_change = status in ("changed", "ignored") and not self._inputs.spec.read_only
         target.pending.add(self._inputs.spec, effects, self._waits_for, would_change=would_change)

@@ -129,12 +129,12 @@ async def _run_check(spec: TaskSpec, context: TargetContext) -> CheckOutcome | N
     # A task's own timeout cancels its path for good, and a check may be evaluated again.
     task_run = TaskRun(replace(context, emit=emit), replace(spec, timeout=None), 0)
     inputs = context.module_inputs(spec.module)
-    limit_s = spec.timeout or (None if inputs.waits else DEFAULT_TIMEOUT_S)
+    limit_s = spec.timeout or (None if inputs.only_waits else DEFAULT_TIMEOUT_S)
     try:
         async with asyncio.timeout(limit_s):
             status = await task_run.run()
     except TimeoutError:
-        is_finding = spec.timeout is not None and (inputs.is_command or inputs.waits)
+        is_finding = spec.timeout is not None and (inputs.is_command or inputs.only_waits)
         status = "ignored" if spec.tolerates_failure else "failed"
         verdict, message = "unhealthy" if is_finding else "unknown", f"no result in {limit_s:g} s"
     else:

@@ -14,7 +14,7 @@ from preflight.run.task.task_report import TaskReport
 
 
 class ItemReporter(Protocol):
-    """Each item is reported as ``disabled``, as ``checked``, or as ``due`` and then ``applied``."""
+    """Each item is reported as ``disabled``, as ``checked``, or ``queued`` and then ``applied``."""
 
     @property
     def statuses(self) -> Sequence[str]:
@@ -33,7 +33,7 @@ class ItemReporter(Protocol):
         """Report a check that is final: it failed, found no change, or belongs to a dry run."""
         ...
 
-    def due(self, result: ItemResult) -> None:
+    def queued(self, result: ItemResult) -> None:
         """Note a check that an apply will follow."""
         ...
 
@@ -48,7 +48,7 @@ class ItemReporter(Protocol):
         ...
 
     def skip_remaining(self, reason: Reason) -> None:
-        """Skip the items that are due, because the task may not make its change."""
+        """Skip the queued items, because the task may not make its change."""
         ...
 
     def cancel_remaining(self) -> bool:
@@ -84,7 +84,7 @@ class SingleReporter:
         elif result.cannot_tell:
             self._status = "skipped"
 
-    def due(self, result: ItemResult) -> None:
+    def queued(self, result: ItemResult) -> None:
         self._note_check(result)
 
     def applied(self, result: ItemResult) -> None:

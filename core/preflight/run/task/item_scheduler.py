@@ -91,7 +91,7 @@ class ItemScheduler:
 
     async def apply(
         self,
-        due: Sequence[int],
+        to_apply: Sequence[int],
         apply_item: Callable[[Item, CheckedItem], Awaitable[None]],
         report: OnItemResult,
     ) -> None:
@@ -99,7 +99,7 @@ class ItemScheduler:
 
         Plugins name no resources, so a batch needs neither an order nor locks.
         """
-        for window in self._windows(due, report):
+        for window in self._windows(to_apply, report):
             if self._batch_module is not None:
                 await self._send_batch(self._batch_module, "apply", window, report)
             else:
@@ -154,7 +154,7 @@ class ItemScheduler:
 
         def collect(result: ItemResult) -> None:
             finished.add(result.index)
-            if result.resources or _sources(effects[result.index]):
+            if result.resources or _paths_read(effects[result.index]):
                 held_back[result.index] = result
             else:
                 report(self._schedule(result, effects[result.index]))
@@ -188,10 +188,10 @@ class ItemScheduler:
 
     def _schedule(self, result: ItemResult, declared: Effects) -> ItemResult:
         """Find the earlier items that an item must wait for, and keep what its apply needs."""
-        resources, sources = result.resources, _sources(declared)
-        if sources and not resources and result.failure is not None:  # one may not exist yet
+        resources, reads = result.resources, _paths_read(declared)
+        if reads and not resources and result.failure is not None:  # one may not exist yet
             resources = [touch.resource for touch in declared.changes]
-        effects = Effects((*sources, *(Touch("edits", resource) for resource in resources)))
+        effects = Effects((*reads, *(Touch("edits", resource) for resource in resources)))
         predecessors = self._order.overlapping(effects)
         if not predecessors and not result.needs_change:
             return result
@@ -248,6 +248,6 @@ class ItemScheduler:
                 group.create_task(run(item))
 
 
-def _sources(effects: Effects) -> list[Touch]:
+def _paths_read(effects: Effects) -> list[Touch]:
     """Return the paths on the target that an item names in order to read them."""
     return [touch for touch in effects.reads if touch.path]

@@ -35,7 +35,7 @@ class TaskJournal:
         self._inputs = inputs
         self._report = report
         self._earlier = earlier
-        self._needed_changes: dict[int, int] = {}  # a hash of each due item's changes
+        self._needed_changes: dict[int, int] = {}  # a hash of each queued item's changes
         self._failed_items: list[int] = []
 
     def is_half_applied(self, index: int) -> bool:
@@ -60,21 +60,21 @@ class TaskJournal:
         if digests is not None and not self._context.dry_run:
             self._report.param_digests = await content_digests(self._inputs, digests)
 
-    def item_due(self, check: ItemResult) -> None:
+    def item_queued(self, check: ItemResult) -> None:
         self._needed_changes[check.index] = hash(tuple(check.changes))
 
-    async def begin_apply(self, due: Sequence[int]) -> None:
-        """Record that the ``due`` items are about to change the target. Raises if that fails."""
+    async def begin_apply(self, to_apply: Sequence[int]) -> None:
+        """Save the triggers and guard paths, and emit the basis and claims. Raises if not saved."""
         context, report = self._context, self._report
         if context.state is not None:
             problem = await context.state.before_change(
                 context.target.name,
                 self._inputs.spec.key,
-                self._registered_items(due),
-                self._guard_paths(due),
+                self._registered_items(to_apply),
+                self._guard_paths(to_apply),
             )
             if problem:
-                report.never_started.update(i for i in due if not self.is_half_applied(i))
+                report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
         claims = None
@@ -111,19 +111,19 @@ class TaskJournal:
             return check.needs_change and hash(tuple(check.changes)) == self._needed_changes[index]
         return False
 
-    def _registered_items(self, due: Sequence[int]) -> dict[int, str]:
-        """Return the digests of the due items of a loop whose result a handler may read."""
+    def _registered_items(self, to_apply: Sequence[int]) -> dict[int, str]:
+        """Return the digests of a loop's queued items, if a handler may read its result."""
         digests, items = self._context.digests, self._inputs.items
         if digests is None or not items.is_loop or not self._inputs.spec.register:
             return {}
-        return {index: digests.of_value(items.loop.values[index]) for index in due}
+        return {index: digests.of_value(items.loop.values[index]) for index in to_apply}
 
-    def _guard_paths(self, due: Sequence[int]) -> dict[int, str]:
-        """Return the digests of the guard paths of the due items of a loop."""
+    def _guard_paths(self, to_apply: Sequence[int]) -> dict[int, str]:
+        """Return the digests of the guard paths of a loop's queued items."""
         inputs = self._inputs
         if not inputs.items.is_loop or inputs.effects(inputs.spec.params).guard_path is None:
             return {}
-        return {index: self._path_digest(index) for index in due}
+        return {index: self._path_digest(index) for index in to_apply}
 
     def _path_digest(self, index: int) -> str:
         """Identify an item by its guard path, which survives edits of the list."""

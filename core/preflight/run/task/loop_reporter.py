@@ -26,7 +26,7 @@ from preflight.run.task.task_report import TaskReport
 
 _MAX_PLANNED_CHARS = 8 * 1024 * 1024  # limit on the diffs kept between check and apply
 _PROGRESS_S = 0.1  # minimum interval between progress events
-_UNFINISHED = ("waiting", "due")
+_UNFINISHED = ("waiting", "queued")
 _PRECEDENCE: tuple[Status, ...] = ("failed", "cancelled", "changed", "ignored", "ok")
 
 
@@ -40,7 +40,7 @@ class LoopReporter:
         self._items = items
         self._ctx = ctx
         self._report = report
-        self.statuses: list[Status | Literal["waiting", "due"]] = []
+        self.statuses: list[Status | Literal["waiting", "queued"]] = []
         self._has_started = False
         self._planned: dict[int, list[Change]] = {}
         self._planned_chars = 0
@@ -77,10 +77,10 @@ class LoopReporter:
             self._finish_item(index, "ok", message=result.message + caveat, changes=changes)
         self._emit_progress_if_time()
 
-    def due(self, result: ItemResult) -> None:
+    def queued(self, result: ItemResult) -> None:
         index, changes = result.index, self._visible_changes(result)
         self._needs_restart[index] = result.needs_restart
-        self.statuses[index] = "due"
+        self.statuses[index] = "queued"
         self._planned_chars += sum(len(f"{change.before}{change.after}") for change in changes)
         if changes and self._planned_chars <= _MAX_PLANNED_CHARS:
             self._planned[index] = changes
@@ -128,7 +128,7 @@ class LoopReporter:
 
     def skip_remaining(self, reason: Reason) -> None:
         for index, status in enumerate(self.statuses):
-            if status == "due":
+            if status == "queued":
                 self._finish_item(index, "skipped", reason=reason)
 
     def cancel_remaining(self) -> bool:

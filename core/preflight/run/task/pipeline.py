@@ -1,14 +1,15 @@
 """The steps that every task takes on a target. A task without a loop is a loop of one item.
 
-    bind ─→ check ──────→ approve ─→ record ─→ lock ─→ apply ──→ report
-            (every item)                       (each item that is due)
+    bind ─→ check ──────→ approve ─→ journal ─→ lock ─→ apply ──→ report
+            (every item)                        (each item to apply)
 
 All items are checked before the first is applied, so the review sees the whole diff before any
 change. A dry run, or a task with nothing to change, goes from the check straight to the report.
 
-The ``review`` binds and approves, the ``journal`` records what a later run must know, and the
+The ``review`` binds and approves, the ``journal`` saves what a later run must know, and the
 ``scheduler`` decides which items reach the module together and which wait for each other. The
 ``reporter`` turns the results into events, which is where a loop differs from a single task.
+Commands and the batches of a plugin's loop take no lock.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     journal: TaskJournal
     scheduler: ItemScheduler
     reporter: ItemReporter
-    due: set[int] = set()
+    to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
 
     async def run(self) -> Status:
@@ -55,11 +56,11 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         await self.review.conclude(self.ctx)
         self.reporter.end_phase()
 
-        if self.due:
-            due = sorted(self.due)
+        if self.to_apply:
+            to_apply = sorted(self.to_apply)
             await self.review.authorize()
-            await self.journal.begin_apply(due)
-            await self.scheduler.apply(due, self._lock_and_apply, self._applied)
+            await self.journal.begin_apply(to_apply)
+            await self.scheduler.apply(to_apply, self._lock_and_apply, self._applied)
             await self.journal.inspect_failures(self.scheduler.context_for)
             self.reporter.end_phase()
             await self.review.confirm()
@@ -71,19 +72,19 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         # A provisional result may change with an earlier item, so the apply checks it again.
         may_change = result.provisional or (result.needs_change and result.failure is None)
         if may_change and not self.ctx.dry_run:
-            self.due.add(result.index)
-            self.journal.item_due(result)
-            self.reporter.due(result)
+            self.to_apply.add(result.index)
+            self.journal.item_queued(result)
+            self.reporter.queued(result)
         else:
             self.reporter.checked(result)
 
     async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
         async with lock_resources(ctx.machine, checked.resources, ctx.note) as had_to_wait:
-            may_reuse = not had_to_wait and not self.review.needs_fresh_inspection
+            may_reuse = not had_to_wait and not self.review.forbids_cached_state
             state = checked.reusable_state if may_reuse else None
             second_check = None
-            if checked.may_be_outdated or self.review.needs_second_check:
+            if checked.may_be_outdated or self.review.must_retest_guard:
                 result = await check_item(item, self.module, ctx)
                 second_check = result.check
                 if second_check is None or not second_check.needs_change:

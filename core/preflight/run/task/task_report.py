@@ -160,6 +160,7 @@ class TaskReport:
                 output_tail=self.output.tail if status in ("failed", "ignored") else [],
                 elapsed_ms=round((time.monotonic() - self._started_at) * 1000, 1),
                 changes=self.changes,
+                # The events call the fingerprint "difference", and the params' digests "given".
                 difference=self._review.fingerprint if has_fingerprint else "",
                 secrets=list(self._secrets),
                 given=self.param_digests,
