@@ -467,3 +467,17 @@ async def test_only_a_run_that_never_started_on_the_target_has_left_it_out(site)
     assessment = (await site.status()).assessment
     assert not assessment.was_left_out
     assert assessment.playbooks["site.yml"]
+
+
+async def test_a_later_write_adds_no_doubt_to_a_task_that_is_pending_anyway(site):
+    site.other({"name": "Undo", "file": {"dest": "note", "content": "other"}})
+    await site.check()
+    await site.apply("other.yml")
+    assert await site.verdict() == ("pending", ["note"], {})
+
+
+async def test_the_first_of_several_ignored_failures_is_quoted(site):
+    site.playbook(*({"ignore_errors": True, "assert": {"that": f"1 == {n}"}} for n in (2, 3)))
+    await site.apply()
+    (uncertainty,) = (await site.status()).uncertainties
+    assert "1 == 2" in uncertainty.detail

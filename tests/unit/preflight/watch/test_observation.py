@@ -110,3 +110,11 @@ def test_a_check_is_recognised_after_an_edit_or_among_its_namesakes():
     first = failing("a", a="df", b="ping")
     assert later_sightings(first, failing("b", a="ping", b="df")) == ["present"]
     assert later_sightings(first, failing("", a="df")) == ["absent"]
+
+
+def test_a_check_without_an_answer_is_named_and_no_check_is_no_problem():
+    blind = seen([spec("Screen")], outcome("Screen", "unknown"), verdict="unknown")
+    assert [(found.kind, found.detail) for found in blind.summary()] == [
+        ("unknown", "Screen: full")
+    ]
+    assert seen([], verdict=None).summary() == []

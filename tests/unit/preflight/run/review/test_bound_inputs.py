@@ -269,3 +269,9 @@ async def test_review_of_version_3_warns_that_it_does_not_cover_own_files(site):
     applied = await site.run(review=replace(review, approved=old))
     assert applied.code == 0
     assert "the modules of plugin copy" in str(applied.events)
+
+
+async def test_plugin_may_copy_a_source_that_its_check_did_not_compare(site):
+    task = install_plugin(site, apply=f"handle.copy({str(site.root / 'out')!r}, args['source'])")
+    applied = await site.run(review=await approved(site, {"copy": task}))
+    assert (applied.code, site.read("out")) == (0, "reviewed")

@@ -607,3 +607,8 @@ async def test_edit_waits_once_too_much_content_is_kept(site, monkeypatch):
     tasks = (await site.check()).tasks
     assert (tasks["six"].outlook.builds_on, tasks["six"].outlook.waits_for) == (["a", "five"], [])
     assert tasks["late"].outlook.waits_for == ["b"]
+
+
+async def test_command_that_names_a_path_of_a_held_back_dependent_is_held_back(site):
+    tasks = {"note": {"depends_on": ["unpack"], **write("a")}, "show": run("cat a")}
+    assert set((await refuse_unpacking(site, tasks)).outcomes.values()) == {REFUSED}
