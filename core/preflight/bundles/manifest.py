@@ -26,6 +26,7 @@ RESULTS_VERSION = 5
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")
+# Released engines refuse a bundle with these in a name, whatever its platform.
 _FORBIDDEN = re.compile(r"[\x00-\x1f\x7f\\]")
 _NOT_ON_WINDOWS = re.compile(r'[<>:"|?*]|[ .]$')
 _DEVICE = re.compile(r"(?i)(con|prn|aux|nul|com[0-9]|lpt[0-9])(\..*)?")
@@ -127,12 +128,17 @@ def decode_manifest(data: bytes) -> Manifest:
 
 
 def check_names(names: Iterable[str], *, windows: bool) -> None:
-    """Reject names that escape the bundle, and, with ``windows``, those invalid on Windows."""
+    """Reject names that no bundle may hold, and, with ``windows``, those invalid on Windows."""
     seen: dict[str, str] = {}
     for name in sorted(names):
         parts = name.split("/")
-        if any(part in ("", ".", "..") for part in parts) or _FORBIDDEN.search(name):
+        if any(part in ("", ".", "..") for part in parts) or ".." in re.split(r"[/\\]", name):
             raise ConfigError(f"the file name {name!r} points outside the bundle")
+        if _FORBIDDEN.search(name):
+            raise ConfigError(
+                f"a bundle cannot hold {name!r}, because the name has a backslash or a control "
+                "character: rename the file, or leave it out with its task's 'exclude'"
+            )
         if not windows:
             continue
         if any(_NOT_ON_WINDOWS.search(part) or _DEVICE.fullmatch(part) for part in parts):

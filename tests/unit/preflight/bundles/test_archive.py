@@ -107,6 +107,15 @@ def test_truncated_bundle_is_refused(tmp_path, part):
         unpacked(path, tmp_path / "out")
 
 
+@pytest.mark.parametrize("system", ["linux", "windows"])
+@pytest.mark.parametrize("name", ["files/a\\b.jpg", "files/Icon\r", "files/a\x7f/b"])
+def test_name_that_no_bundle_can_hold_is_refused_with_its_fix(tmp_path, system, name):
+    with pytest.raises(ConfigError, match="a backslash or a control character: rename") as refusal:
+        stage(tmp_path / "b.zip", {name: b"x"}, system=system)
+    assert repr(name) in str(refusal.value)
+    assert not list(tmp_path.iterdir())
+
+
 @pytest.mark.parametrize(
     "name",
     [
