@@ -9,6 +9,7 @@ only ``writes``. Everything that relates two tasks follows from this file:
 
 ===========================  ===============================================================
 loop items keep their order  if they overlap (``run/task/item_scheduler.py``)
+background tasks keep order  if their changes overlap (``run/target/background.py``)
 a lock excludes another      if either overlaps the other (``run/task/locks.py``)
 a batched check is repeated  if a change overlaps its footprint (``run/target/prefetch.py``)
 a dry run excuses a failure  if an earlier change :func:`reaches` it (``run/task/dry_run.py``)

@@ -400,7 +400,7 @@ class TargetRun:
 
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
-                background = BackgroundTasks(group, target_context.modules)
+                background = BackgroundTasks(group, target_context)
                 for index, spec in enumerate(self._plan.tasks):
                     await background.run(spec, partial(run, index, spec))
 
