@@ -118,9 +118,8 @@ class Cancels:
     def target_op(self, event: TargetOpCancelled) -> None:
         """Record that a process on the target was stopped."""
         duration = format_duration(event.elapsed_ms / 1000)
-        text = (
-            f"target process {event.pid}: {plain(event.how)} in {duration}{survivors_text(event)}"
-        )
+        subject = f"target process {event.pid}" if event.pid else "target process"
+        text = f"{subject}: {plain(event.how)} in {duration}{survivors_text(event)}"
         if event.how == UNCONFIRMED or event.survivors:
             self._ensure_row(
                 event.target, event.task, parse_timestamp(event.ts)

@@ -171,7 +171,8 @@ def _cancel_text(
             return f"{event.plugin} cancels its {event.op} (op {event.op_id})"
         case TargetOpCancelled():
             duration = format_duration(event.elapsed_ms / 1000)
-            return f"{event.op} pid {event.pid}: {event.how} in {duration}{survivors_text(event)}"
+            subject = f"{event.op} pid {event.pid}" if event.pid else event.op
+            return f"{subject}: {event.how} in {duration}{survivors_text(event)}"
 
 
 class Record(Protocol):

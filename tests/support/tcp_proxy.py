@@ -7,6 +7,8 @@ import contextlib
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 
+from tests.support.waiting import wait_forever
+
 
 class Proxy:
     """Forwards to one port. ``turns`` counts round trips: client writes that follow a reply."""
@@ -19,6 +21,7 @@ class Proxy:
         self.turns = 0
         self.connections = 0
         self.rate = 0.0  # bytes per second in each direction; 0 for no limit
+        self.hides_disconnects = False  # from the server, as a tunnel may
         self.server: asyncio.Server | None = None
         self._server_port = port
         self._delay_s = delay_s
@@ -85,6 +88,8 @@ class Proxy:
                 await asyncio.sleep(max(0.0, due - loop.time()))
                 await flowing.wait()
                 if not data:
+                    if outward and self.hides_disconnects:
+                        await wait_forever()
                     if writer.can_write_eof():
                         writer.write_eof()
                     return

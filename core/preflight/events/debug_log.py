@@ -65,8 +65,14 @@ def configure(*, debug: bool) -> None:
     # Unlike a root handler, this leaves libraries that have a NullHandler silent.
     logging.lastResort = handler
     logging.raiseExceptions = False  # a failed write would also be reported unmasked
+    logging.getLogger("asyncio").addFilter(_is_worth_logging)
     for package in ("preflight", "preflight_tui"):
         logging.getLogger(package).setLevel(logging.DEBUG if debug else logging.NOTSET)
+
+
+def _is_worth_logging(record: logging.LogRecord) -> bool:
+    """Drop asyncio's warning for each write to a lost connection. The task reports the loss."""
+    return record.msg != "socket.send() raised exception."
 
 
 def is_enabled() -> bool:

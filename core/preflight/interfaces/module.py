@@ -290,7 +290,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     @contextmanager
     def transfer(self, path: str) -> Generator[Meter]:
         """Limit the bandwidth of the uploads in the block, and report their progress."""
-        meter = Meter(self.transfers)
+        meter = Meter(self.transfers, self.report_kill)
 
         def report(rate: float) -> None:
             remaining = meter.total_bytes - meter.done_bytes

@@ -175,8 +175,8 @@ class Machine(Protocol):
         """Write a file atomically, creating its parent directories.
 
         An existing file keeps its owner, and its mode unless one is passed; a new file gets 0644. A
-        ``Source`` is streamed in constant memory. An error or a cancel leaves the old file intact
-        and no temporary file.
+        ``Source`` is streamed in constant memory. An error or a cancel leaves the old file or the
+        new one intact, and no temporary file.
         """
         ...
 

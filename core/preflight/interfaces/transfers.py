@@ -10,7 +10,9 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import NamedTuple, Protocol
 
-from preflight.interfaces.target import Become
+import msgspec
+
+from preflight.interfaces.target import Become, KillReport, OnKill
 
 RESUME_BLOCK_BYTES = 64 * 1024
 """An upload resumes at a multiple of this size."""
@@ -70,13 +72,19 @@ class Transfers:
 class Meter:
     """Counts the bytes of one transfer. Transports find it with :func:`current_meter`."""
 
-    def __init__(self, transfers: Transfers) -> None:
+    def __init__(self, transfers: Transfers, on_unconfirmed: OnKill | None = None) -> None:
         self.transfers = transfers
+        self._on_unconfirmed = on_unconfirmed
         self.total_bytes = 0
         self.done_bytes = 0  # includes what an earlier attempt delivered
         self.warnings: list[str] = []  # for the operator, once the transfer has succeeded
         self._sent_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
+
+    def report_kill(self, report: KillReport) -> None:
+        """Pass on the report of a stopped write, if the write may have happened or still happen."""
+        if self._on_unconfirmed is not None and not report.is_confirmed:
+            self._on_unconfirmed(msgspec.structs.replace(report, op="put_file"))
 
     def count(self, size: int) -> None:
         """Count bytes that do not cross the network."""

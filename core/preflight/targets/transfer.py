@@ -36,6 +36,11 @@ class Upload:
         self._expected_digest = ""
         self._hash = hashlib.sha256()
 
+    @property
+    def is_at_end(self) -> bool:
+        """Whether all of the content has been read."""
+        return not self._remaining
+
     def read(self, size: int, /) -> bytes:
         """Return the next ``size`` bytes, or fewer at the end."""
         size = min(size, self._remaining)

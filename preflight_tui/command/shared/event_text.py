@@ -457,7 +457,9 @@ class TextView:
                 outcome = f"stopped on the target by {event.how}"
                 if event.how == UNCONFIRMED:
                     outcome = "may still run on the target, which is not responding"
-                message = f"{event.op} {outcome}, pid {event.pid}"
+                message = f"{event.op} {outcome}"
+                if event.pid:
+                    message += f", pid {event.pid}"
                 survivors = survivors_text(event)
                 self._write_event(event, f"{message}, {event.elapsed_ms:.0f} ms{survivors}")
             case CancelFinished():

@@ -118,7 +118,7 @@ async def test_command_that_survives_a_disconnect_is_reported(servers: Servers) 
             lost = await running
             assert isinstance(lost, TargetError)
             assert lost.reason is Reason.UNKNOWN_OUTCOME
-            assert "it is still running on the target (pid " in lost.message
+            assert "it may still be running on the target (pid " in lost.message
             assert len(sleepers(seconds)) == 1
             assert (await target.exec("echo on")).text == "on\n"
     finally:

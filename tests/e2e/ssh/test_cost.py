@@ -12,6 +12,7 @@ import pytest
 
 from preflight.run.task import check_batching
 from preflight.targets.pace import Pace
+from preflight.targets.posix import lease
 from preflight.targets.ssh import connection
 from preflight.targets.ssh.connection import Channel
 from preflight.targets.ssh.shell import RemoteShell
@@ -77,6 +78,7 @@ async def test_a_new_picture_takes_four_round_trips_with_its_check(
     monkeypatch.setattr(RemoteShell, "run", counted_script)
     monkeypatch.setattr(Channel, "open", counted_channel)
     monkeypatch.setattr(connection, "Pace", partial(Pace, clock=lambda: 0.0))  # a fast line
+    monkeypatch.setattr(lease, "LEASE_S", 3600.0)
     tasks = [
         {"file": {"dest": str(folder / "first"), "src": "first"}},
         {"shell": {"cmd": "touch", "args": [str(started)]}},

@@ -13,8 +13,17 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from preflight.errors import TargetError
-from preflight.interfaces.posix import CHECK_SIZE, DIE, FLUSH, REPLACE, RESOLVE, owner_warnings
+from preflight.interfaces.posix import (
+    CHECK_SIZE,
+    COMMIT,
+    DIE,
+    FLUSH,
+    REPLACE,
+    RESOLVE,
+    owner_warnings,
+)
 from preflight.interfaces.transfers import current_meter
+from preflight.targets.posix.lease import CLOCK
 from preflight.targets.transfer import Upload
 
 _TEMPORARY_GLOB = ".preflight-*-*-*-*-*.tmp"
@@ -129,10 +138,18 @@ cat >>"$temporary" || exit 95
     + CHECK_SIZE
 )
 
-STREAM_THEN = RESOLVE + _RECEIVE + REPLACE + _THEN
-"""Like :data:`WRITE_THEN`, into the file that :data:`PREPARE` created. Once a clean-up has removed
-that file, a stream that is still under way can no longer replace the destination.
+LATE = 98
+_STOP_IF_LATE = CLOCK + f'if pf_is_late "$DEADLINE"; then trap - EXIT; exit {LATE}; fi\n'
+
+STREAM_THEN = RESOLVE + _RECEIVE + _STOP_IF_LATE + REPLACE + _THEN
+"""Like :data:`WRITE_THEN`, into the file that :data:`PREPARE` created.
+
+If the data ends after ``$DEADLINE``, it exits with ``LATE``, and leaves that file to
+:data:`COMMIT_THEN`.
 """
+
+COMMIT_THEN = COMMIT + _THEN
+"""Like :data:`WRITE_THEN`, for a temporary file that is already complete."""
 
 FILL_SCRATCH = DIE + "temporary=$P" + _RECEIVE + "trap - EXIT\n"
 """Write ``$S`` bytes of stdin to the file ``$P``, which :data:`MAKE_SCRATCH` created."""

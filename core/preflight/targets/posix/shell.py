@@ -16,6 +16,7 @@ from functools import lru_cache
 
 from preflight.errors import Reason, TargetError
 from preflight.targets.posix.kill import MARK
+from preflight.targets.posix.lease import CLOCK
 
 MAX_INLINE_BYTES = 64 * 1024
 """The largest file that is sent with its script, in one round trip."""
@@ -48,6 +49,15 @@ pf_cleanup() { :; }
 trap 'trap "" HUP TERM; pf_cleanup 2>/dev/null || { sleep 1; pf_cleanup 2>/dev/null; }' EXIT
 trap 'exit 1' HUP TERM
 trap : PIPE
+# Arguments: token, deadline. Runs the function pf_request, or keeps it for a later deadline.
+pf_start() {
+  if pf_is_late "$2"; then
+    printf '\036%s L %s\n' "$1" "$pf_now"
+  else
+    pf_request
+    unset -f pf_request
+  fi
+}
 pf_end() {
   pf_killed=
   case $2 in '' | 0* | 1 | *[!0-9]* | "$pf_last") pf_code=126 ;; *) pf_wait "$@" ;; esac
@@ -56,7 +66,7 @@ pf_end() {
 }
 pf_wait() {
   pf_last=$2
-  printf '\036%s P %s\n' "$1" "$2"
+  printf '\036%s P %s\n' "$1" "$2 $pf_now"
   { wait "$2"; pf_code=$?; } 2>/dev/null
   [ -n "$3" ] || pf_kill_group "$2"
 }
@@ -114,13 +124,13 @@ def quote(data: bytes) -> bytes:
 def boot_text(token: str, script: str = "") -> bytes:
     """Return the input that turns a new ``sh`` into a work shell and runs ``script``.
 
-    Stdout carries login messages, the marker ``S``, the output of ``script``, and ``W pid``,
+    Stdout carries login messages, the marker ``S clock``, the output of ``script``, and ``W pid``,
     followed by ``B`` if ``printf`` is built in. Stderr carries an empty marker.
     """
     run = f"( {script}\n) </dev/null 2>/dev/null\n" if script else ""
-    begin = f"printf '\\036{token} S\\n'\n"
+    begin = f"pf_read_clock; printf '\\036{token} S %s\\n' \"$pf_now\"\n"
     ready = f"printf '\\036{token} W %s\\n' \"$$$pf_printf\"; printf '\\036{token}\\n' >&2\n"
-    return (_BOOT + begin + run + ready).encode()
+    return (CLOCK + _BOOT + begin + run + ready).encode()
 
 
 def cleanup_text(paths: Iterable[str]) -> bytes:
@@ -140,12 +150,17 @@ def operation_text(
     script_file: str = "",
     short: bool = False,
     stored: set[bytes] | None = None,
+    deadline: str = "",
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
 
-    Stdout carries the marker ``P pid``, the output, and ``E code``, followed by ``K`` if children
-    were killed; stderr ends with an empty marker. A ``short`` script runs in a subshell without its
-    own process group, which halves the cost. Raises :class:`TargetError` for an invalid variable.
+    Stdout carries the marker ``P pid clock``, the output, and ``E code``, followed by ``K`` if
+    children were killed; stderr ends with an empty marker. A ``short`` script runs in a subshell
+    without its own process group, which halves the cost. Raises :class:`TargetError` for an invalid
+    variable.
+
+    If the command arrives after ``deadline``, the shell only prints the marker ``L clock``. It can
+    then be started with :func:`start_text`.
 
     With ``stored``, the shell keeps the paragraphs of short scripts, so that each is sent once.
     The set names those that it has, and the returned command must then be sent.
@@ -171,10 +186,18 @@ def operation_text(
         # temporary file in bash, which silently drops it on a full disk.
         encoded = quote(base64.encodebytes(stdin).rstrip(b"\n"))
         text = b"if pf_find_decoder; then echo " + encoded + b" | $pf_decode | " + text
-        return definitions + text + f" & {end}; else pf_end {token} ''; fi\n".encode()
+        end += f"; else pf_end {token} ''; fi"
     else:
         text += b" </dev/null"
-    return definitions + text + f" & {end}\n".encode()
+    text += f" & {end}".encode()
+    if not deadline:
+        return definitions + text + b"\n"
+    return definitions + b"pf_request() { " + text + b"; }\n" + start_text(token, deadline)
+
+
+def start_text(token: str, deadline: str) -> bytes:
+    """Return the command that starts the latest operation, unless it arrives after ``deadline``."""
+    return f"pf_start {token} {deadline}\n".encode()
 
 
 def _store_paragraphs(quoted: bytes, stored: set[bytes]) -> tuple[bytes, bytes]:

@@ -70,6 +70,8 @@ class Operation:
         self.token = token
         self.pid = 0
         self.on_begin: Callable[[], None] = ignore
+        self.on_clock: Callable[[str], None] = ignore  # receives readings of the target's clock
+        self.on_late: Callable[[], None] = ignore  # it missed its deadline, and has not started
         self.code: int | None = None
         self.killed_children = False
         self.has_printf = False
@@ -85,13 +87,19 @@ class Operation:
 
     def on_stdout_marker(self, fields: list[str]) -> None:
         match fields:
-            case ["S"]:
+            case ["S", *clock]:
+                self.on_clock("".join(clock))
                 self.on_begin()
-            case ["P" | "W", pid, *flags] if pid.isdigit():
+            case ["W", pid, *flags] if pid.isdigit():
+                self.pid, self._code, self.has_printf = int(pid), 0, "B" in flags
+                self.started.set()
+            case ["L", clock]:
+                self.on_clock(clock)
+                self.on_late()
+            case ["P", pid, *clock] if pid.isdigit():
+                self.on_clock("".join(clock))
                 self.pid = int(pid)
                 self.started.set()
-                if fields[0] == "W":
-                    self._code, self.has_printf = 0, "B" in flags
             case ["E", code, *flags] if code.isdigit():
                 self.killed_children = "K" in flags
                 self._code = int(code)

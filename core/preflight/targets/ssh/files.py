@@ -17,7 +17,14 @@ from functools import partial
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.interfaces.lines import LineReader
-from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult, Sink
+from preflight.interfaces.target import (
+    DEFAULT_KEEP_BYTES,
+    UNCONFIRMED,
+    ExecResult,
+    KillReport,
+    Sink,
+)
+from preflight.interfaces.transfers import current_meter
 from preflight.system.cancellation import run_shielded, unwrap_exception_group
 from preflight.targets.posix.archive import (
     MODE_MASK,
@@ -27,10 +34,12 @@ from preflight.targets.posix.archive import (
 )
 from preflight.targets.posix.files import (
     COMMIT_FOLDER,
+    COMMIT_THEN,
     DISCARD,
     DISCARD_SCRATCH,
     FILL_SCRATCH,
     LARGE,
+    LATE,
     MAKE_FOLDER,
     MAKE_SCRATCH,
     ONLY_WRITTEN,
@@ -46,8 +55,9 @@ from preflight.targets.posix.files import (
     temporary_name,
     write_variables,
 )
+from preflight.targets.posix.lease import Lease
 from preflight.targets.posix.shell import MAX_INLINE_BYTES
-from preflight.targets.posix.work_shell import ignore
+from preflight.targets.posix.work_shell import Operation, ignore
 from preflight.targets.ssh.connection import ConnectionPool
 from preflight.targets.ssh.shell import Command, RemoteShell
 from preflight.targets.ssh.streams import OnExit, StreamReceiver, StreamSender
@@ -79,33 +89,57 @@ class Files:
         content = await upload.next_block(MAX_INLINE_BYTES)
         env["TEXT"] = plain_text(content) if self._shell.has_printf else ""  # saves four processes
         command = Command(WRITE_THEN + then, env, b"" if env["TEXT"] else content, short=True)
+        return await self._replace(command, upload.path)
+
+    async def _replace(self, command: Command, path: str) -> ExecResult | None:
+        """Run a command that replaces ``path``, and return the result of the script after that."""
         out = LineReader("out", None, DEFAULT_KEEP_BYTES)
         err = LineReader("err", None, _OUTPUT_BYTES)
-        code = await self._shell.run(command, out.feed, err.feed)
-        check_exit(0 if code == ONLY_WRITTEN else code, err.captured, "write", upload.path)
+        code = await self._shell.run(command, out.feed, err.feed, current_meter().report_kill)
+        check_exit(0 if code == ONLY_WRITTEN else code, err.captured, "write", path)
         return ExecResult(stdout=out.captured) if code == 0 and not out.truncated else None
 
     async def _put_streamed(
         self, upload: Upload, env: dict[str, str], then: str
     ) -> ExecResult | None:
-        """Stream a file, unless it is already identical. That is tested while the channel opens."""
+        """Stream a file, unless it is already identical. That is tested while the channel opens.
+
+        The stream replaces the destination only within its lease. If it takes longer, a request to
+        the work shell does that.
+        """
         env["H"] = await upload.digest()
         out = LineReader("out", None, DEFAULT_KEEP_BYTES)
         result: ExecResult | None = None
+        is_late = False
 
         def on_exit(code: int | None, stderr: bytes) -> None:
-            nonlocal result
-            check_exit(0 if code == ONLY_WRITTEN else code, stderr, "write", upload.path)
+            nonlocal result, is_late
+            is_late = code == LATE
+            check_exit(0 if code in (ONLY_WRITTEN, LATE) else code, stderr, "write", upload.path)
             if code == 0 and not out.truncated:
                 _login_output, _, output = out.captured.partition(env["T"].encode())
                 result = ExecResult(stdout=output)
 
+        def on_unconfirmed_cancel() -> None:
+            if upload.is_at_end:  # else the target lacks data, and replaces nothing
+                report = KillReport(op="put_file", pid=0, how=UNCONFIRMED, elapsed_ms=0)
+                current_meter().report_kill(report)
+
         upload.announce_size()
-        command = script_command(f'printf %s "$T"{STREAM_THEN}{then}', env, upload)
-        async with self._cleanup(Command(DISCARD, env)) as register:
+        lease, script = Lease(self._shell.clock), f'printf %s "$T"{STREAM_THEN}{then}'
+        commands = iter([script_command(script, {**env, "DEADLINE": lease.deadline}, upload)])
+        async with self._cleanup(Command(DISCARD, env), on_unconfirmed_cancel) as register:
             register(posixpath.join(posixpath.dirname(upload.path), env["T"]))
             prepare = Command(PREPARE, env, short=True)
-            await self._stream(upload.path, iter([command]), on_exit, prepare, on_stdout=out.feed)
+            try:
+                await self._stream(upload.path, commands, on_exit, prepare, on_stdout=out.feed)
+            except TargetError as exc:
+                if exc.reason is Reason.UNKNOWN_OUTCOME and upload.is_at_end:
+                    await lease.wait_until_expired()
+                raise
+            if is_late:
+                commit = Command(COMMIT_THEN + then, env, short=True)
+                return await self._replace(commit, upload.path)
         return result
 
     async def get(self, path: str, into: Sink | None, limit_bytes: int | None) -> bytes:
@@ -162,18 +196,23 @@ class Files:
     async def _run(self, command: Command, path: str) -> str:
         """Run a step of writing ``path`` and return its output. Raises if the step fails."""
         out, err = LineReader("out", None, _OUTPUT_BYTES), LineReader("err", None, _OUTPUT_BYTES)
-        code = await self._shell.run(command, out.feed, err.feed)
+        code = await self._shell.run(command, out.feed, err.feed, current_meter().report_kill)
         check_exit(code, err.captured, "write", path)
         return out.captured.decode("utf-8", "surrogateescape")
 
     @asynccontextmanager
     async def _cleanup(
-        self, remove: Command, *, always: bool = False
+        self,
+        remove: Command,
+        on_unconfirmed_cancel: Callable[[], None] = ignore,
+        *,
+        always: bool = False,
     ) -> AsyncGenerator[Callable[[str], None]]:
         """Run ``remove`` if the block fails, or ``always``.
 
         Yields a function that registers a path for removal when the shell exits. That covers a
-        lost connection, and a shell that is too busy to run ``remove``.
+        lost connection, and a shell that is too busy to run ``remove``. If the block is cancelled
+        and ``remove`` is not seen to end, ``on_unconfirmed_cancel`` is called.
         """
         paths: set[str] = set()
 
@@ -181,17 +220,23 @@ class Files:
             paths.add(path)
             self._shell.temporary_paths.add(path)
 
-        pending = True
+        must_remove, is_cancelled = True, False
+        removal: Operation | None = None
         try:
             yield register
-            pending = always
+            must_remove = always
+        except asyncio.CancelledError:
+            is_cancelled = True
+            raise
         finally:
-            if pending:
+            if must_remove:
                 with suppress(PreflightError, TimeoutError):
-                    removal = self._shell.run_cleanup(remove, within_s=_CLEAN_S)
-                    pending = not await run_shielded(removal, within_s=_CLEAN_S + 1)
-            if not pending:
+                    removing = self._shell.run_cleanup(remove, within_s=_CLEAN_S)
+                    removal = await run_shielded(removing, within_s=_CLEAN_S + 1)
+            if removal is not None or not must_remove:
                 self._shell.temporary_paths -= paths
+            if is_cancelled and (removal is None or removal.code is None):
+                on_unconfirmed_cancel()
 
     async def _stream(
         self,

@@ -28,7 +28,14 @@ from preflight.targets.posix.kill import (
     new_operation_id,
     strongest_signal,
 )
-from preflight.targets.posix.shell import boot_text, cleanup_text, new_token, operation_text
+from preflight.targets.posix.lease import Lease, TargetClock
+from preflight.targets.posix.shell import (
+    boot_text,
+    cleanup_text,
+    new_token,
+    operation_text,
+    start_text,
+)
 from preflight.targets.posix.sudo import SudoAuthLock
 from preflight.targets.posix.work_shell import MarkerParser, Operation, WorkShell, ignore
 from preflight.targets.ssh.connection import Channel, Connection, ConnectionPool
@@ -88,6 +95,7 @@ class RemoteShell:
         """A limitation of the control shell that the operator should know about."""
         self.temporary_paths: set[str] = set()
         """Paths that the work shell removes when it exits, as it does on a disconnect."""
+        self.clock = TargetClock()
         self._connections = connections
         self._sudo = sudo
         self._heartbeat_s = heartbeat_s
@@ -141,17 +149,21 @@ class RemoteShell:
         """Run a command and return its exit code.
 
         Raises :class:`TargetUnreachable` if it was not sent, and :class:`TargetError` with
-        ``UNKNOWN_OUTCOME`` if the shell or the connection was lost afterwards.
+        ``UNKNOWN_OUTCOME`` if the shell or the connection was lost afterwards. By then, the command
+        can no longer start.
         """
         async with self._lock:
             await self._ensure_open()
-            op = new_operation_id()
-            operation = self._send(op, command, on_stdout, on_stderr)
+            op, lease = new_operation_id(), Lease(self.clock)
+            operation = self._send(op, command, on_stdout, on_stderr, lease.deadline)
+            operation.on_clock = self.clock.update
+            operation.on_late = partial(self._renew, operation, lease)
             delay_s = _REGISTER_SHORT_S if command.short else _REGISTER_S
             with self._control.tracking(op, operation, delay_s) if self._control else nullcontext():
                 try:
                     await operation.ended.wait()
                 except asyncio.CancelledError:
+                    operation.on_late = ignore
                     await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
                     raise
                 finally:
@@ -159,25 +171,27 @@ class RemoteShell:
             if operation.code is None and self._connections.is_open:
                 await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
         if operation.code is None:
+            if not operation.pid:  # it may still be on its way
+                await _outwait(lease, on_kill)
             status = await self._describe_interrupted(op)
-            message = f"the connection was lost while the command ran: {status}"
+            message = f"the connection was lost while the task ran: {status}"
             raise TargetError(f"{message}, and it is not run again", Reason.UNKNOWN_OUTCOME)
         if operation.killed_children and on_children_killed is not None:
             on_children_killed()
         return operation.code
 
-    async def run_cleanup(self, command: Command, *, within_s: float) -> bool:
-        """Run a clean-up command, and return whether it could be sent in time.
+    async def run_cleanup(self, command: Command, *, within_s: float) -> Operation | None:
+        """Run a clean-up command, and return its operation if it could be sent in time.
 
-        After a timeout or a forced kill, it keeps running and the next command waits for it.
+        It has no lease, because it is wanted however late it arrives. After a timeout or a forced
+        kill, it keeps running and the next command waits for it.
         """
-        sent = False
+        sent = None
         with suppress(TimeoutError):
             async with asyncio.timeout(within_s), self._lock:
                 await self._ensure_open()
-                self._cleanup = self._send(new_operation_id(), command, ignore, ignore)
-                sent = True
-                await wait_unless(current_kill_event(), self._cleanup.ended.wait())
+                sent = self._cleanup = self._send(new_operation_id(), command, ignore, ignore)
+                await wait_unless(current_kill_event(), sent.ended.wait())
         return sent
 
     def close(self) -> asyncio.Event | None:
@@ -191,15 +205,21 @@ class RemoteShell:
         command: Command,
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None],
+        deadline: str = "",
     ) -> Operation:
         token, text = new_token(), b""
         if self._sent_paths or self.temporary_paths:
             text = cleanup_text(self.temporary_paths)
-        text += operation_text(token, op, stored=self._stored, **msgspec.structs.asdict(command))
+        fields = msgspec.structs.asdict(command)
+        text += operation_text(token, op, stored=self._stored, deadline=deadline, **fields)
         self._sent_paths = bool(self.temporary_paths)
         operation = self._work.begin(on_stdout, on_stderr, token)
         self._channel.write(text)
         return operation
+
+    def _renew(self, operation: Operation, lease: Lease) -> None:
+        lease.renew()
+        self._channel.write(start_text(operation.token, lease.deadline))
 
     def _finish(self, operation: Operation) -> None:
         self._work.detach()
@@ -242,6 +262,7 @@ class RemoteShell:
 
         boot = work.begin(collect, collect)
         boot.on_begin = output.clear  # drop what the login files printed
+        boot.on_clock = self.clock.update
         channel = await _open_shell(connection, self.become, boot_text(boot.token, script), work)
         limit_s = connection.endpoint.step_timeout(_OPEN_S)
         try:
@@ -338,7 +359,7 @@ class RemoteShell:
         if b"searched" not in fields:
             return "it may or may not have finished"
         if pids := [field.decode() for field in fields if field.isdigit()]:
-            return f"it is still running on the target (pid {', '.join(pids)})"
+            return f"it may still be running on the target (pid {', '.join(pids)})"
         return "it is no longer running on the target; it may or may not have finished"
 
 
@@ -477,6 +498,16 @@ class ControlShell:
                 self._replied.set()
             case _:
                 pass
+
+
+async def _outwait(lease: Lease, on_kill: OnKill | None) -> None:
+    """Wait until a lost request can no longer start. A cancel meanwhile is unconfirmed."""
+    try:
+        await lease.wait_until_expired()
+    except asyncio.CancelledError:
+        if on_kill is not None:
+            on_kill(KillReport(op="exec", pid=0, how=UNCONFIRMED, elapsed_ms=0))
+        raise
 
 
 async def _open_shell(

@@ -23,7 +23,7 @@ async def put(session: Session, path: str, data: bytes | Source) -> None:
     upload = Upload(path, data)
     digest = hashlib.sha256()
     try:
-        async with session.operation() as operation:
+        async with session.operation(on_kill=current_meter().report_kill) as operation:
             block = await upload.next_block(_READ_BYTES)
             requests: list[Request] = [("put", {"path": path})]
             while block and not operation.ended.done():

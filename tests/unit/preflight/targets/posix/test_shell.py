@@ -21,11 +21,13 @@ from preflight.targets.posix.shell import (
     new_token,
     operation_text,
     quote,
+    start_text,
 )
 from tests.support.proc_tree import SHELLS
 from tests.support.waiting import TIMEOUT_S
 
 OP = token_hex(8)  # unique, because other tests kill by operation id
+FAR_AHEAD = str(2**31 - 1)
 
 
 def run(
@@ -36,17 +38,20 @@ def run(
     env: Mapping[str, str] | None = None,
     repeat: int = 1,
     short: bool = False,
+    deadline: str = FAR_AHEAD,
 ) -> list[tuple[int, bytes, bytes]]:
     """Run a script repeatedly in one shell, and return each exit code, stdout and stderr."""
     tokens = [new_token() for _ in range(repeat)]
     text = boot_text("boot" * 6)
     stored: set[bytes] = set()
     for token in tokens:
-        text += operation_text(token, OP, script, env=env, stdin=stdin, short=short, stored=stored)
+        text += operation_text(
+            token, OP, script, env=env, stdin=stdin, short=short, stored=stored, deadline=deadline
+        )
     result = subprocess.run(shell, input=text, capture_output=True, timeout=TIMEOUT_S, check=True)
     results: list[tuple[int, bytes, bytes]] = []
     out, err = result.stdout, result.stderr
-    assert re.match(rb"\x1e(boot){6} S\n\x1e(boot){6} W [0-9]+( B)?\n", out)
+    assert re.match(rb"\x1e(boot){6} S [0-9.]+\n\x1e(boot){6} W [0-9]+( B)?\n", out)
     out = out.split(b"\n", 2)[2]
     err = err.removeprefix(b"\x1e" + b"boot" * 6 + b"\n")
     for token in tokens:
@@ -54,7 +59,7 @@ def run(
         body, _, out = out.partition(mark + b" E ")
         code, _, out = out.partition(b"\n")
         stderr, _, err = err.partition(mark + b"\n")
-        body, count = re.subn(mark + rb" P [0-9]+\n", b"", body)
+        body, count = re.subn(mark + rb" P [0-9]+ [0-9.]+\n", b"", body)
         assert count == 1
         results.append((int(code.removesuffix(b" K")), body, stderr))
     assert (out, err) == (b"", b"")
@@ -133,6 +138,26 @@ def test_environment_has_the_marker_but_not_the_script(shell: list[str]) -> None
     assert b"c4nary" not in out
     _, shown, _ = run(shell, "tr '\\0' ' ' </proc/$$/cmdline; : c4nary")[0]
     assert b"c4nary" not in shown
+
+
+@pytest.mark.parametrize("has_proc", [True, False])
+@pytest.mark.parametrize("shell", SHELLS)
+def test_a_late_operation_waits_for_a_new_deadline(shell: list[str], has_proc: bool) -> None:
+    text = boot_text("boot")
+    if not has_proc:
+        text = text.replace(b"/proc/uptime", b"/proc/missing")
+    text += operation_text("dropped", OP, "echo first", deadline="1")
+    text += operation_text("renewed", OP, "cat", stdin=b"second\n", deadline="1")
+    text += start_text("renewed", "1") + start_text("renewed", FAR_AHEAD)
+    result = subprocess.run(shell, input=text, capture_output=True, timeout=TIMEOUT_S, check=True)
+    assert re.findall(rb"\x1e(\w+ [LE]) [0-9]", result.stdout) == [
+        b"dropped L",
+        b"renewed L",
+        b"renewed L",
+        b"renewed E",
+    ]
+    assert (result.stdout.count(b"first"), result.stdout.count(b"second")) == (0, 1)
+    assert result.stderr == b"\x1eboot\n\x1erenewed\n"
 
 
 @pytest.mark.parametrize("shell", SHELLS)

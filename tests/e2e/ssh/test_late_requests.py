@@ -1,0 +1,179 @@
+"""A request that a tunnel holds back is not carried out once the controller has given up."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from contextlib import asynccontextmanager
+
+import pytest
+
+from preflight.errors import Reason, TargetError
+from preflight.interfaces.target import UNCONFIRMED, Become
+from preflight.interfaces.transfers import Meter, Transfers
+from preflight.targets.posix import lease
+from preflight.targets.ssh import files as ssh_files
+from preflight.targets.ssh import shell as ssh_shell
+from preflight.targets.ssh.connection import Channel
+from tests.support.builtin_run import run_tasks
+from tests.support.ssh_fixtures import ssh_over
+from tests.support.sshd import sshd_skip_reason
+from tests.support.tcp_proxy import proxy
+from tests.support.waiting import advance_clock, default_timeout, eventually
+
+pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
+
+INLINE, STREAMED = b"x" * 40_000, b"x" * 100_000
+
+
+@pytest.fixture
+def file(folder):
+    path = folder / "player.conf"
+    path.write_text("old")
+    path.chmod(0o666)
+    return path
+
+
+def stop_waiting_soon(monkeypatch):
+    for name in ("_INQUIRY_S", "_START_S", "_KILL_REPLY_S", "_FALLBACK_S", "_REUSE_S"):
+        monkeypatch.setattr(ssh_shell, name, 0.05)
+    monkeypatch.setattr(ssh_files, "_CLEAN_S", 0.05)
+    monkeypatch.setattr("preflight.targets.ssh.session._QUIT_S", 0.05)
+
+
+@asynccontextmanager
+async def behind_a_tunnel(server, monkeypatch):
+    """Yield a proxy and a target that soon stops waiting when the proxy is frozen."""
+    monkeypatch.setattr(lease, "LEASE_S", 1.0)
+    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
+        line.hides_disconnects = True
+        stop_waiting_soon(monkeypatch)
+        yield line, target
+        line.cut()
+
+
+async def start_and_hold(request, line, monkeypatch, *, is_stream=False):
+    """Start a request, and return its task once the proxy holds it, or the end of its stream."""
+    is_held, write, write_eof = asyncio.Event(), Channel.write, Channel.write_eof
+
+    def hold_request(channel, data):
+        if b"pf_start" in data:
+            line.freeze()
+            is_held.set()
+        write(channel, data)
+
+    def hold_end(channel):
+        line.freeze()
+        is_held.set()
+        write_eof(channel)
+
+    with monkeypatch.context() as patch:
+        if is_stream:
+            patch.setattr(Channel, "write_eof", hold_end)
+        else:
+            patch.setattr(Channel, "write", hold_request)
+        task = asyncio.create_task(request)
+        await is_held.wait()
+    return task
+
+
+async def lose_connection(target, task):
+    target._connections.abort()
+    with pytest.raises(TargetError) as lost:
+        await task
+    assert lost.value.reason is Reason.UNKNOWN_OUTCOME
+
+
+@pytest.mark.parametrize(
+    ("action", "become"), [("write", None), ("write", Become(user="root")), ("remove", None)]
+)
+async def test_a_lost_request_never_starts_later(servers, file, monkeypatch, action, become):
+    async with behind_a_tunnel(servers.isolated(), monkeypatch) as (line, target):
+        await target.exec("true", become=become)
+        if action == "write":
+            request = target.put_file(str(file), INLINE, become=become)
+        else:
+            request = target.exec(f"rm {file}", become=become)
+        task = await start_and_hold(request, line, monkeypatch)
+        delivered = file.with_name("delivered")  # the shell reads this after the request
+        target._session._pools[become].first._channel.write(f": >{delivered}\n".encode())
+        await lose_connection(target, task)
+        file.write_text("by hand")
+        line.thaw()
+        await eventually(delivered.exists)
+        assert file.read_text() == "by hand"
+
+
+async def test_a_lost_stream_never_replaces_its_file_later(servers, file, monkeypatch):
+    server = servers.isolated()
+
+    def is_receiving():
+        return any("read -r line" in process.command for process in server.processes())
+
+    async with behind_a_tunnel(server, monkeypatch) as (line, target):
+        request = target.put_file(str(file), STREAMED)
+        task = await start_and_hold(request, line, monkeypatch, is_stream=True)
+        await eventually(is_receiving)
+        await lose_connection(target, task)
+        file.write_text("by hand")
+        line.thaw()
+        await eventually(lambda: not is_receiving())
+        assert file.read_text() == "by hand"
+    await eventually(lambda: os.listdir(file.parent) == [file.name])
+
+
+@pytest.mark.parametrize("content", [INLINE, STREAMED], ids=["inline", "streamed"])
+async def test_a_cancelled_write_on_a_silent_line_is_unconfirmed(
+    servers, file, monkeypatch, content
+):
+    reports = []
+    async with behind_a_tunnel(servers.get(), monkeypatch) as (line, target):
+        with Meter(Transfers(), reports.append).running(lambda _rate: None):
+            request = target.put_file(str(file), content)
+            task = await start_and_hold(request, line, monkeypatch, is_stream=content is STREAMED)
+        task.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await task
+    assert [(report.op, report.how) for report in reports] == [("put_file", UNCONFIRMED)]
+
+
+async def test_a_task_says_that_its_write_may_still_happen(servers, file, tmp_path, monkeypatch):
+    server, write = servers.get(), Channel.write
+    task = {"file_line": {"path": str(file), "line": "volume=5"}, "timeout": 600}
+    is_held = asyncio.Event()
+
+    def hold_the_write(channel, data):
+        if b"TEXT='old" in data:
+            line.freeze()
+            stop_waiting_soon(monkeypatch)
+            is_held.set()
+        write(channel, data)
+
+    monkeypatch.setattr(Channel, "write", hold_the_write)
+    async with proxy(server.port) as line:
+        running = asyncio.create_task(run_tasks(ssh_over(line, server), tmp_path, task))
+        await eventually(is_held.is_set)
+        await advance_clock(600)
+        [finished] = await running
+    assert "may still be running: its end could not be confirmed" in finished.error
+
+
+async def test_a_line_slower_than_the_lease_runs_everything_once(servers, file, monkeypatch):
+    monkeypatch.setattr(lease, "LEASE_S", 0.02)
+    server = servers.get()
+    async with (
+        default_timeout(),
+        proxy(server.port, delay_s=0.02) as line,
+        ssh_over(line, server) as target,
+    ):
+        for content in (INLINE, STREAMED):
+            with (file.parent / "source").open("w+b") as source:
+                source.write(content)
+                script = f"wc -c <{file}"
+                result = await target.put_file_then(
+                    str(file), source, script, mode=None, become=None
+                )
+            assert (int(result.text), file.read_bytes()) == (len(content), content)
+        await target.exec(f"cat >>{file}", stdin=b"once")
+    assert file.read_bytes() == STREAMED + b"once"
+    assert sorted(os.listdir(file.parent)) == [file.name, "source"]
