@@ -68,6 +68,7 @@ async def run_tasks(
             params=params,
             barrier="barrier" in task,
             for_each=task.get("for_each"),
+            timeout=task.get("timeout"),
             on_change=cast("list[str]", task.get("on_change", [])),
         )
         for number, task in enumerate(tasks)

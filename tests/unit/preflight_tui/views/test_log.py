@@ -170,6 +170,13 @@ def test_search_covers_non_output_events() -> None:
     assert find_all(LogReader(record, store.log(KEY)), "vhost").count == 1
 
 
+def test_an_unknown_pid_is_left_out() -> None:
+    event = TargetOpCancelled(
+        target="web", task="t1", op="exec", pid=0, how="unconfirmed", elapsed_ms=140
+    )
+    assert [row.text for row in log_rows(event)] == ["exec: unconfirmed in 140 ms"]
+
+
 @pytest.mark.parametrize(
     ("how", "survivors", "end"),
     [
