@@ -133,3 +133,19 @@ def test_executable_bit_of_a_source_is_bound(site):
     tool.chmod(0o755)
     apply(site, code=3)
     assert site.read("out/tool") is None
+
+
+def test_health_sees_the_facts_after_a_loop_that_was_refused_halfway(site):
+    site.write("first", "old")
+    config = json.loads(site.read("preflight.yml"))
+    facts = {"first": f"cat {site.folder}/first"}
+    site.write("preflight.yml", json.dumps(config | {"facts": facts}))
+    edit_second = ["sh", "-c", f"echo unseen > {site.folder}/second", "%s"]
+    file = {"dest": "{{ item }}", "content": "new", "validate": edit_second}
+    loop = {"for_each": ["first", "second"], "concurrency": 1, "file": file}
+    site.playbook(loop, health=[{"assert": {"that": "facts.own.first == 'new'"}}])
+    save(site)
+    output = apply(site, code=3)
+    assert "1 changed, 1 skipped; first: item second" in output
+    assert "healthy" in output
+    assert "unhealthy" not in output
