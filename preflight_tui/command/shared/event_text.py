@@ -121,6 +121,8 @@ class TextView:
         self._failure_is_last = False  # if so, the summary need not repeat it
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._unreachable: set[str] = set()
+        self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
+        self._ok_targets: set[str] = set()
         self._dry_run = False
         self._health_only = False
         self._script: OneTask | None = None
@@ -142,6 +144,8 @@ class TextView:
 
     def _show(self, event: Event) -> None:
         if isinstance(event, TargetFinished):
+            if event.status == "ok":
+                self._ok_targets.add(event.target)
             for total in self._actions.incomplete(event.target):
                 self._action_finished(event, total)
         match event:
@@ -367,6 +371,11 @@ class TextView:
             first = first.removesuffix("; stderr:")  # its lines are not repeated
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
             self._failure_is_last = True
+        elif event.reason == Reason.NOT_AS_REVIEWED:
+            self._not_as_reviewed.add(event.target)
+            first = next(iter(plain_lines(message)), event.reason)
+            self._failures.append(("refused", f"{event.target}: ", name, ": ", first))
+            self._failure_is_last = True
 
     def _forget_output(self, event: TaskFinished) -> None:
         self._last_output.pop((event.target, event.task), None)
@@ -491,10 +500,13 @@ class TextView:
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         tasks = _format_counts(event.tasks, dry_run=self._dry_run)
         counts = "" if self._health_only else f"tasks {tasks}; "
+        # The events call a target ok if the review has only made it skip tasks.
+        targets, refused = event.targets, len(self._ok_targets & self._not_as_reviewed)
+        targets = replace(targets, ok=targets.ok - refused, refused=targets.refused + refused)
         self._write_event(
             event,
             (event.status.upper(), status),
-            f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(event.targets)}; "
+            f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(targets)}; "
             f"{counts}{warnings}exit {event.exit_code}",
         )
 

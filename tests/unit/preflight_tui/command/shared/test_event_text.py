@@ -440,3 +440,18 @@ def test_the_summary_lists_a_repeated_verdict_once() -> None:
     other = replace(verdict, target="hall")
     written = lines(started(), verdict, other, verdict, recap("failed", 1))
     assert written.count("health unknown  web: off") == 1
+
+
+def test_quiet_summary_names_and_counts_what_a_review_refused() -> None:
+    written: list[str] = []
+    view = TextView(written.append, quiet=True)
+    refusal = {"status": "skipped", "reason": "not-as-reviewed", "message": "it differs"}
+    view(started())
+    for target, status in (("a", "ok"), ("b", "failed")):
+        view(TaskFinished(ts=TS, target=target, task="pics", name="Pictures", **refusal))
+        view(TargetFinished(ts=TS, target=target, status=status, counts=Counts()))
+    view(TargetFinished(ts=TS, target="c", status="ok", counts=Counts()))
+    targets = TargetCounts(ok=2, failed=1)
+    view(RunFinished(ts=TS, status="failed", exit_code=1, targets=targets, tasks=Counts(skipped=2)))
+    assert written[:2] == ["refused  a: Pictures: it differs", "refused  b: Pictures: it differs"]
+    assert "targets 1 ok, 1 failed, 1 refused;" in written[2]
