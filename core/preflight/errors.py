@@ -151,6 +151,14 @@ class TargetError(PreflightError):
         super().__init__(reason, message)
 
 
+class CommandLostError(TargetError):
+    """The connection was lost while a command ran. ``operation_id`` identifies its processes."""
+
+    def __init__(self, message: str, operation_id: str) -> None:
+        super().__init__(message, Reason.UNKNOWN_OUTCOME)
+        self.operation_id = operation_id
+
+
 class TargetUnreachable(PreflightError):
     """The connection to the target could not be established or was lost."""
 

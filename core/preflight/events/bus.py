@@ -24,7 +24,9 @@ from preflight.events.masking import Secrets, StreamMasker
 from preflight.events.types import timestamp
 from preflight.system.clocks import monotonic_s
 
-_IDENTIFIERS = frozenset({"seq", "ts", "run_id", "target", "targets", "task", "key", "verdict"})
+_IDENTIFIERS = frozenset(
+    {"seq", "ts", "run_id", "target", "targets", "task", "key", "verdict", "lost_commands"}
+)
 
 Sink = Callable[[Event], None]
 MoreOutput: TypeAlias = Literal["soon", "later", "no"]

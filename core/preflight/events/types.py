@@ -214,7 +214,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     have changed the target although its status is not ``changed``. ``basis`` is absent if the task
     was not examined. ``never_started`` marks a task that failed because its command could not be
     started, and that no earlier attempt has left half done. ``found`` holds a digest of each field
-    that a registered ``stat`` or ``read_only`` command has read.
+    that a registered ``stat`` or ``read_only`` command has read. ``lost_commands`` holds the
+    operation ids of the task's commands, of this run or an earlier one, that may still be running.
     """
 
     status: Status
@@ -234,6 +235,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     basis: Basis | None = None
     partly_applied: bool = False
     never_started: bool = False
+    lost_commands: list[str] = []
     needs_restart: bool | None = None
     outlook: Outlook | None = None
 

@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol, cast, runtime_checkable
 import msgspec
 
 from preflight.control import Scope, bind_kill_event
-from preflight.errors import ModuleError, PreflightError, Reason, TargetError
+from preflight.errors import CommandLostError, ModuleError, PreflightError, Reason, TargetError
 from preflight.events import (
     Change,
     Diagnostic,
@@ -185,6 +185,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     checked_state: object = None  # see CheckResult.state
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
+    on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     # The next two serve plugins. This one receives an item's index, message and data.
     on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None
@@ -256,17 +257,28 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             result = await self.batch_exec(script)
             if result is not None:
                 return result
-        with bind_kill_event(self.scope.kill):
-            return await self.target.exec(
-                script,
-                stdin=stdin,
-                env=env,
-                on_line=self.output if stream else None,
-                on_kill=self.report_kill,
-                keep_bytes=keep_bytes,
-                become=self.become,
-                short=short,
-            )
+
+        def on_kill(report: KillReport) -> None:
+            self.report_kill(report)
+            if report.operation_id and not report.is_confirmed and not short:
+                self.on_lost_command(report.operation_id)
+
+        try:
+            with bind_kill_event(self.scope.kill):
+                return await self.target.exec(
+                    script,
+                    stdin=stdin,
+                    env=env,
+                    on_line=self.output if stream else None,
+                    on_kill=on_kill,
+                    keep_bytes=keep_bytes,
+                    become=self.become,
+                    short=short,
+                )
+        except CommandLostError as exc:
+            if not short:
+                self.on_lost_command(exc.operation_id)
+            raise
 
     async def call(
         self, script: Script, params: Mapping[str, object], *, stream: bool = False

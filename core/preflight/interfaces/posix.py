@@ -357,3 +357,20 @@ trap 'rm -f -- "$temporary"' EXIT
     + REPLACE
 )
 """Rename the temporary file over the destination."""
+
+
+# Retries, because a lost connection's control shell needs up to a second to kill the operation.
+_FIND_OPERATION = """
+for attempt in 1 2 3 4 5; do
+  files=$(grep -l -F -e "PREFLIGHT_OP=$op" /proc/[0-9]*/environ 2>/dev/null)
+  [ -n "$files" ] || break
+  sleep 0.5 2>/dev/null || sleep 1
+done
+for file in $files; do file=${file%/environ}; echo "${file##*/}"; done
+[ -r /proc/self/environ ] && echo searched
+"""
+
+
+def find_operation(operation_id: str) -> str:
+    """Return a script that prints the pids of an operation, then ``searched`` if it could look."""
+    return f"op={shlex.quote(operation_id)}{_FIND_OPERATION}"

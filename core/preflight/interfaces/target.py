@@ -61,6 +61,7 @@ class KillReport(msgspec.Struct, frozen=True, kw_only=True):
     """The outcome of killing a process.
 
     ``how`` is the last signal that was needed, and ``survivors`` lists PIDs that are still alive.
+    ``operation_id`` is set if a later run can search the target for the processes.
     """
 
     op: str
@@ -68,6 +69,7 @@ class KillReport(msgspec.Struct, frozen=True, kw_only=True):
     how: str
     elapsed_ms: float
     survivors: list[int] = []
+    operation_id: str = ""
 
     @property
     def is_confirmed(self) -> bool:

@@ -88,6 +88,10 @@ class StateStore(Protocol):
         """Return the guarded tasks that earlier runs left half applied."""
         ...
 
+    async def lost_commands(self, target: str) -> dict[str, list[str]]:
+        """Return the operation ids of the commands that may still be running, by task."""
+        ...
+
 
 class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     """The factories, event sinks and settings that the engine passes to the runner."""

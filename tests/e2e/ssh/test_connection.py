@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
+from preflight.interfaces import posix
 from preflight.interfaces.target import Become, KillReport
 from preflight.system.asyncssh_adapter import ping
 from preflight.targets.ssh import handshake
@@ -71,8 +72,8 @@ async def test_connecting_takes_a_bounded_number_of_round_trips(servers: Servers
 async def test_interrupted_command_is_not_run_again(
     servers: Servers, folder: Path, monkeypatch
 ) -> None:
-    more_attempts = ssh_shell._FIND_OPERATION.replace("1 2 3 4 5", "$(seq 25)")
-    monkeypatch.setattr(ssh_shell, "_FIND_OPERATION", more_attempts)
+    more_attempts = posix._FIND_OPERATION.replace("1 2 3 4 5", "$(seq 25)")
+    monkeypatch.setattr(posix, "_FIND_OPERATION", more_attempts)
     counter = folder / "count"
     watch = LineCollector()
     server = servers.get()

@@ -28,6 +28,7 @@ Method: TypeAlias = Literal[
     "before_change",
     "adopt",
     "unfinished",
+    "lost_commands",
 ]
 
 

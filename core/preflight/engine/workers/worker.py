@@ -161,6 +161,9 @@ class _MainProcess:
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
         return msgspec.convert(await self.call("unfinished", target), dict[str, PartialApply])
 
+    async def lost_commands(self, target: str) -> dict[str, list[str]]:
+        return msgspec.convert(await self.call("lost_commands", target), dict[str, list[str]])
+
 
 class _RemoteScheduler:
     """One target's proxy for the ``Limiter`` and the ``BarrierGroup`` of the main process."""

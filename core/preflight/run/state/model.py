@@ -23,7 +23,10 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """The last result of a task. ``given`` holds the digests of its params and sources."""
+    """The last result of a task. ``given`` holds the digests of its params and sources.
+
+    ``lost_commands`` holds the operation ids of its commands that may still be running.
+    """
 
     name: str
     module: str
@@ -33,6 +36,7 @@ class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     given: dict[str, str] = {}
     basis: Basis | None = None
     partial: PartialApply | None = None
+    lost_commands: list[str] = []
 
 
 class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, order=True):

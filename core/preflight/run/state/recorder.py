@@ -143,6 +143,14 @@ class StateRecorder:
         progress.stored_elsewhere = elsewhere.keys() & progress.inherited.keys()
         return dict(progress.inherited)
 
+    async def lost_commands(self, target: str) -> dict[str, list[str]]:
+        """Return the operation ids of the commands that may still be running, by task."""
+        try:
+            tasks = self._read(target).tasks
+        except ConfigError:  # reported when the state is saved
+            return {}
+        return {key: task.lost_commands for key, task in tasks.items() if task.lost_commands}
+
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
     ) -> str:
@@ -228,6 +236,7 @@ class StateRecorder:
                 given=event.given,
                 basis=event.basis,
                 partial=self._partial_apply(event, progress),
+                lost_commands=event.lost_commands,
             )
             self._unsaved[event.target] = None
         obsolete = {

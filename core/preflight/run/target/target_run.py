@@ -347,6 +347,8 @@ class TargetRun:
         prefetcher = CheckPrefetcher(target_context, self._plan)
         target_context.results.update(absent_results(self._plan.tasks, self._plan.earlier_statuses))
         unfinished = await self._unfinished_tasks(target_context)
+        state = target_context.state
+        lost_commands = await state.lost_commands(self._name) if state else {}
         target_review = TargetReview()
         await rehearse(self._plan, target_context, target_review, unfinished, self._adopt_triggers)
 
@@ -362,6 +364,7 @@ class TargetRun:
                 check=check,
                 unapplied=unapplied,
                 earlier=unfinished.get(spec.key),
+                lost_commands=lost_commands.get(spec.key, ()),
                 target_review=target_review,
             )
             status = self._skip_if_blocked(task_run, spec)

@@ -56,6 +56,8 @@ class TaskReport:
         self.refusal_reason: Reason | None = None
         self.never_started: set[int] = set()
         """The indexes of the items whose command could not be started."""
+        self.lost_commands: set[str] = set()
+        """The operation ids of the task's commands that may still be running."""
         self._made_change = False
 
     @property
@@ -168,6 +170,7 @@ class TaskReport:
                 basis=self.basis,
                 partly_applied=self._made_change and status != "changed",
                 never_started=self._spec.for_each is None and bool(self.never_started),
+                lost_commands=sorted(self.lost_commands),
                 needs_restart=self.needs_restart,
                 outlook=outlook,
             )

@@ -51,6 +51,7 @@ from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources, machine_id
 from preflight.run.task.loop_reporter import LoopReporter
+from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
@@ -70,8 +71,8 @@ class TaskRun:
 
     ``inputs`` is given if the task has been resolved already, and ``check`` if its check may be
     prefetched. In a dry run, ``unapplied`` holds what earlier tasks would change.
-    ``earlier`` is set if an earlier run left the task half applied. ``target_review`` is shared
-    by the tasks of a plan.
+    ``earlier`` is set if an earlier run left the task half applied, and ``lost_commands`` if it
+    may have left it running. ``target_review`` is shared by the tasks of a plan.
     """
 
     def __init__(
@@ -84,6 +85,7 @@ class TaskRun:
         check: Check | None = None,
         unapplied: Collection[Touch] = (),
         earlier: PartialApply | None = None,
+        lost_commands: Collection[str] = (),
         target_review: TargetReview | None = None,
     ) -> None:
         self._context = context
@@ -95,6 +97,7 @@ class TaskRun:
         self._review = TaskReview(context, self._inputs, target_review or TargetReview())
         self._results = TaskResults(self._inputs, dry_run=context.dry_run)
         self.report = TaskReport(context, self._inputs, index, self._review, self._results)
+        self.report.lost_commands.update(lost_commands)
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
 
@@ -187,7 +190,11 @@ class TaskRun:
             return await self._skip_for_now(Reason.WHEN_FALSE, cancel_scope)
         if not self._spec.reads:  # an unknown result in the name must not fail the task
             self.report.render_name()
-        pipeline = self._pipeline(self._module(), self._task_context(cancel_scope))
+        module, ctx = self._module(), self._task_context(cancel_scope)
+        if self.report.lost_commands and not self._context.dry_run:
+            await require_ended(self.report.lost_commands, ctx)
+            self.report.lost_commands.clear()
+        pipeline = self._pipeline(module, ctx)
         self._reporter = pipeline.reporter
         if (verify_folder := self._context.verify_folder) is not None:
             verify_folders(self._inputs, verify_folder)
@@ -259,6 +266,7 @@ class TaskRun:
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
             on_changed=self.report.note_change,
+            on_lost_command=self.report.lost_commands.add,
             on_picture=context.on_picture,
             on_result=self._results.record,
             run_builtin=partial(_run_builtin, context.modules),

@@ -11,7 +11,8 @@ from functools import partial
 import msgspec
 
 from preflight.control import current_kill_event
-from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
+from preflight.errors import CommandLostError, PreflightError, TargetError, TargetUnreachable
+from preflight.interfaces.posix import find_operation
 from preflight.interfaces.target import UNCONFIRMED, Become, KillReport, OnKill
 from preflight.system.cancellation import (
     run_shielded,
@@ -21,7 +22,6 @@ from preflight.system.cancellation import (
 )
 from preflight.system.processes import KILL_S, TERM_S
 from preflight.targets.posix.kill import (
-    MARK,
     KillResult,
     control_program,
     kill_with_grace,
@@ -53,17 +53,6 @@ _REUSE_S = 0.5  # for the work shell to notice that its operation was killed
 _STOP_S = _START_S + _KILL_REPLY_S + 2 * _FALLBACK_S + _FALLBACK_CLOSE_S + _REUSE_S + 1
 _MAX_LOGIN_OUTPUT_BYTES = 1024 * 1024
 _QUOTED_OUTPUT_CHARS = 2000
-
-# Retries, because the old control shell needs up to a second to kill the operation.
-_FIND_OPERATION = """\
-for attempt in 1 2 3 4 5; do
-  files=$(grep -l -F -e "{mark}={op}" /proc/[0-9]*/environ 2>/dev/null)
-  [ -n "$files" ] || break
-  sleep 0.5 2>/dev/null || sleep 1
-done
-for file in $files; do file=${{file%/environ}}; echo "${{file##*/}}"; done
-[ -r /proc/self/environ ] && echo searched
-"""
 
 
 class Command(msgspec.Struct, frozen=True):
@@ -171,11 +160,12 @@ class RemoteShell:
             if operation.code is None and self._connections.is_open:
                 await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
         if operation.code is None:
-            if not operation.pid:  # it may still be on its way
-                await _outwait(lease, on_kill)
-            status = await self._describe_interrupted(op)
+            with _unconfirmed_if_cancelled(op, operation.pid, on_kill):
+                if not operation.pid:  # it may still be on its way
+                    await lease.wait_until_expired()
+                status = await self._describe_interrupted(op)
             message = f"the connection was lost while the task ran: {status}"
-            raise TargetError(f"{message}, and it is not run again", Reason.UNKNOWN_OUTCOME)
+            raise CommandLostError(f"{message}, and it is not run again", op)
         if operation.killed_children and on_children_killed is not None:
             on_children_killed()
         return operation.code
@@ -329,6 +319,7 @@ class RemoteShell:
                     how=how,
                     elapsed_ms=elapsed_ms,
                     survivors=survivors,
+                    operation_id=op,
                 )
             )
 
@@ -354,7 +345,7 @@ class RemoteShell:
         """Reconnect, and describe whether an interrupted operation is still running."""
         fields: list[bytes] = []
         if not self._connections.is_open and self.become is None:  # sudo's processes are hidden
-            command = f"exec /bin/sh -c '{_FIND_OPERATION.format(mark=MARK, op=op)}'"
+            command = f"exec /bin/sh -c '{find_operation(op)}'"
             fields = (await self._connections.try_command(command, within_s=_INQUIRY_S)).split()
         if b"searched" not in fields:
             return "it may or may not have finished"
@@ -500,13 +491,14 @@ class ControlShell:
                 pass
 
 
-async def _outwait(lease: Lease, on_kill: OnKill | None) -> None:
-    """Wait until a lost request can no longer start. A cancel meanwhile is unconfirmed."""
+@contextmanager
+def _unconfirmed_if_cancelled(op: str, pid: int, on_kill: OnKill | None) -> Generator[None]:
+    """Report a cancel as unconfirmed, while the fate of a lost operation is still open."""
     try:
-        await lease.wait_until_expired()
+        yield
     except asyncio.CancelledError:
         if on_kill is not None:
-            on_kill(KillReport(op="exec", pid=0, how=UNCONFIRMED, elapsed_ms=0))
+            on_kill(KillReport(op="exec", pid=pid, how=UNCONFIRMED, elapsed_ms=0, operation_id=op))
         raise
 
 
