@@ -94,7 +94,12 @@ class Proxy:
                         writer.write_eof()
                     return
                 writer.write(data)
-                await writer.drain()
+                try:
+                    await writer.drain()
+                except ConnectionError:
+                    if self.hides_disconnects:
+                        await wait_forever()
+                    raise
                 if self.rate:
                     await asyncio.sleep(len(data) / self.rate)
 
