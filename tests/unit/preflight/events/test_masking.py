@@ -278,6 +278,7 @@ def test_the_middle_of_each_of_many_similar_secrets_is_masked() -> None:
     ("secret", "text", "shown"),
     [
         ("4711", "pin 4711", "pin *"),
+        ("a b", "a b a%20b", "a b a%20b"),
         ("Kiosk-1", "kiosk-1 KIOSK-1", "kiosk-1 KIOSK-1"),
         ("Kiosk-12", "kiosk-12 KIOSK-12", "* *"),
         ("4711", "NDcxMQ==", "NDcxMQ=="),  # too short to tell from a word
