@@ -136,7 +136,8 @@ def recipient_mismatches(vault: Vault) -> Iterator[Problem]:
         except (OSError, ValueError):
             continue  # reported when it is decrypted
         if count != expected:
-            message = f"the secret {name!r} is encrypted for {count} keys, but the project lists"
+            keys = "1 key" if count == 1 else f"{count} keys"
+            message = f"the secret {name!r} is encrypted for {keys}, but the project lists"
             hint = f"{expected}: run preflight secret rekey {name}"
             yield Problem(f"{message} {hint}", file=str(vault.folder / CONFIG_NAME))
 

@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.support.command import environment, preflight
 from tests.support.secret_project import encrypt, make_key, make_project
@@ -155,3 +156,13 @@ def test_malformed_secret_reference_is_reported(
     assert result.code == code
     assert hint in result.err
     assert bool(result.err) is bool(hint)
+
+
+def test_a_single_recipient_is_one_key(tmp_path: Path) -> None:
+    own = make_project(tmp_path, {"db": "hunter2"})
+    config = tmp_path / "preflight.yml"
+    settings = yaml.safe_load(config.read_text())
+    settings["secrets"]["recipients"] = [own, make_key(tmp_path, "new.txt")]
+    config.write_text(yaml.safe_dump(settings))
+    (tmp_path / "site.yml").write_text("tasks: [{directory: {path: /tmp}}]\n")
+    assert "is encrypted for 1 key, but" in preflight(tmp_path, "validate", "site.yml").err
