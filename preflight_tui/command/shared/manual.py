@@ -15,6 +15,7 @@ _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
 _HIDDEN = re.compile(r"^!\[.*\]\(.*\)\n\n|^<!--(?! help:).*-->\n\n?", re.MULTILINE)
 """Matches images and the other comments."""
 _LINK = re.compile(r"\[([^\]]+)\]\([^)\s$]+\)")  # not PowerShell's [bool](Get-Thing $name)
+_WORD = re.compile(r"[^\W_]+")
 _PARTS = re.compile(
     r"^$"
     r"|^ *```(?s:.*?)^ *```$"
@@ -57,9 +58,30 @@ class Section(NamedTuple):
             else:
                 yield "\n".join(header), part
 
-    def heading_matches(self, query: str) -> bool:
-        """Return whether the heading matches. Headings with code are found only by exact name."""
-        return "`" not in self.titles[-1] and _matches(self.titles[-1], query)
+    @property
+    def heading(self) -> str:
+        """The heading to search in. Headings with code are found only by exact name."""
+        return "" if "`" in self.titles[-1] else self.titles[-1]
+
+    def relevance(self, query: str) -> float:
+        """Return the largest share of the heading's or a keyword's words that the query has."""
+        labels = [_WORD.findall(label) for label in (self.heading, *self.keywords)]
+        terms = _WORD.findall(query)
+        shares = [
+            sum(any(_matches(word, term) for term in terms) for word in words) / len(words)
+            for words in labels
+            if words
+        ]
+        return max(shares, default=0)
+
+    def rows_about(self, query: str) -> str:
+        """Return the table rows that match by their first cell, together with the heading."""
+        return self.select(lambda cell, _: _matches(f"{self.heading} {cell}", query))
+
+    def parts_about(self, query: str) -> str:
+        """Return the parts that match by their text, together with the heading and keywords."""
+        labels = " ".join((self.heading, *self.keywords))
+        return self.select(lambda _, part: bool(part) and _matches(f"{labels} {part}", query))
 
     def select(self, predicate: Callable[[str, str], bool]) -> str:
         """Return the parts for which ``predicate(first cell, text)`` is true."""
@@ -82,25 +104,34 @@ def pages() -> list[tuple[str, str]]:
 def look_up(terms: str) -> str:
     """Search the manual and return the result as Markdown.
 
-    Prefer a page or section of that name, then matching headings and first table cells, then any
-    matching paragraph, beginning with the section that has the most.
+    A page or section of that name is the whole answer. Otherwise the matches in the pages for users
+    come before those in the pages for maintainers.
     """
     query = terms.strip("` ").lower()
-    sections = _sections()
     named = sorted(_sections_named(query), key=lambda section: section.page != query)
     if named:
         return _format_sections((section, section.text) for section in named)
-    headed = [section for section in sections if section.heading_matches(query)]
+    internal = {_name(path) for path, _ in _contents() if path.startswith("internals/")}
+    for_users = [section for section in _sections() if section.page not in internal]
+    for_maintainers = [section for section in _sections() if section.page in internal]
+    return _format_sections(_search(for_users, query) + _search(for_maintainers, query))
+
+
+def _search(sections: list[Section], query: str) -> list[tuple[Section, str]]:
+    """Return the matching headings and first table cells, or else any matching paragraphs.
+
+    A word in a heading counts for all that is below it, and the sections whose headings are closest
+    to the query come first.
+    """
+    headed = [section for section in sections if _matches(section.heading, query)]
     others = [section for section in sections if section not in headed]
-    matches = [(section, section.text) for section in headed]
-    rows = [(section, section.select(lambda cell, _: _matches(cell, query))) for section in others]
-    matches += sorted(rows, key=lambda match: f"\n| `{query}` |" not in match[1])  # exact key first
-    if not any(text for _, text in matches):
-        matches = [
-            (section, section.select(lambda _, part: _matches(part, query))) for section in sections
-        ]
-        matches.sort(key=lambda match: -match[1].lower().count(query))
-    return _format_sections((section, text) for section, text in matches if text)
+    rows = [(section, text) for section in others if (text := section.rows_about(query))]
+    rows.sort(key=lambda row: (f"\n| `{query}` |" not in row[1], -row[0].relevance(query)))
+    matches = [(section, section.text) for section in headed if section.text] + rows
+    if not matches:
+        matches = [(section, text) for section in sections if (text := section.parts_about(query))]
+        matches.sort(key=lambda match: (-match[0].relevance(query), -match[1].lower().count(query)))
+    return matches
 
 
 def without_links(markdown: str) -> str:
@@ -193,7 +224,7 @@ def _format_sections(parts: Iterable[tuple[Section, str]]) -> str:
 
 def _matches(text: str, query: str) -> bool:
     """Return whether ``text`` has every query word: short ones whole, longer ones as a prefix."""
-    words = re.findall(r"[^\W_]+", query) or [re.escape(query)]
+    words = _WORD.findall(query) or [re.escape(query)]
     stems = [word.removesuffix("s") if len(word) > 3 else word for word in words]
     ends = ["" if len(stem) > 3 else r"s?(?![^\W_])" for stem in stems]
     return all(

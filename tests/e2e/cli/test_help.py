@@ -15,6 +15,19 @@ from tests.support.command import preflight
 from tests.support.pages import ROOT
 
 BEST_SECTIONS = {
+    "add user": "Built-in modules › user",
+    "ask-become-pass": "Coming from Ansible › Ansible keywords",
+    "become password": "Playbooks › Root rights with sudo: become",
+    "crash loop": "Health › A crash loop",
+    "create user": "Built-in modules › user",
+    "new user": "Built-in modules › user",
+    "retry exec": "One-off commands and logs",
+    "rotate password": "Passwords and colleagues › Change a password",
+    "share secrets": "Secrets",
+    "stalled": "Folders and large files › Progress",
+    "systemd": "Built-in modules › service › On Linux: systemd",
+    "test alert": "Watch the fleet and get alerts › Alerts",
+    "user account": "Built-in modules › user",
     "autostart": "Actions for Linux › preflight/linux-browser",
     "canary": "Roll out in waves",
     "cancel": "Runs: cancel, retry and look back › Cancel",
