@@ -18,8 +18,10 @@ The task never writes a line that sshd rejects. It refuses bad options, damaged 
 RSA keys under 1024 bits, and two keys on one line.
 
 It warns about an expired key, a DSA key, a space in the option `from`, and a home folder that
-others may write to. `exclusive` is refused if no working key would remain, or if loop items would
-remove each other's keys.
+others may write to.
+
+`exclusive` is refused if it would leave the account without a working key. It is also refused if
+one loop item would remove the keys of an earlier item, so list all keys in one `key` instead.
 
 The task does not read the server's configuration, or test whether `from` includes your address.
 With `UsePAM no`, sshd refuses all keys of a locked account, such as a new one without a password.
@@ -27,11 +29,12 @@ With `UsePAM no`, sshd refuses all keys of a locked account, such as a new one w
 ## On POSIX
 
 The keys go into `~/.ssh/authorized_keys`, which may hold 64 KiB. The account owns the folder and
-the file, with the modes `0700` and `0600`. Neither may be a link, and the task never follows one
-that appears while it runs.
+the file, with the modes `0700` and `0600`. The task fails if the folder or the file is a symbolic
+link, because the account could point that link at someone else's file. A link that appears while
+the task runs is not followed either.
 
-If the file is bind-mounted, name it in `path`. Links in `path` are followed, so as root, do not
-point it into an untrusted account's folder.
+If the file is bind-mounted, name it in `path`. Links in `path` are followed. So if the task runs as
+root, do not let `path` lead into the folder of an account that you distrust.
 
 ## On Windows
 

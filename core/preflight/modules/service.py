@@ -16,34 +16,38 @@
   service: {name: player, state: restarted}
 ```
 
-## On Linux
+## On Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the journal. A failed unit counts as stopped.
 
 `disabled` masks the unit, so that nothing can start it. To start a masked unit again, give the task
-a `startup_type`. A unit whose file is in `/etc/systemd/system` cannot be masked, so the task fails
-before it stops anything.
+a `startup_type`. Masking puts a link into `/etc/systemd/system`, so it cannot work for a unit whose
+own file is there. For such a unit, `disabled` fails and stops nothing. Use `state: stopped` with
+`startup_type: manual` instead.
 
 - A `static` or `indirect` unit counts as `manual`, and cannot be `automatic`.
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does. If a `Condition…=` skips
-  the unit, the task still reports a change. A false `Assert…=` fails it.
+  the unit, the task still reports a change. A false `Assert…=` fails the task.
 - The task warns if an enabled unit will not start at boot. That happens if `WantedBy` names a
   missing unit, or `graphical.target` on a machine that boots to the console. Once you have
-  corrected it, the task enables the unit again.
+  corrected `WantedBy`, the task enables the unit again.
 - With `user`, the task still needs root. The account must be signed in or
-  [lingering](../modules.md#tasks-without-a-module). Its systemd gets five minutes to start.
+  [lingering](../modules.md#tasks-without-a-module). The task waits up to five minutes for the
+  account's own systemd to start.
 
 ## Edited units
 
-Follow each edit of a unit file with a `service` task. It reloads systemd and reports a change if
-the files of a running unit, or of the service that it starts, have changed.
+Follow each edit of a unit file with a `service` task. If the unit is running and its files have
+changed, the task reloads systemd and reports a change. For a timer, socket or path unit, the files
+of the service that it starts count too.
 
 - A service keeps its old process until it is `restarted`.
-- A timer uses its new schedule and command. Moving it to an hour that has passed today does not
-  start its job, unless you run `systemctl daemon-reload` yourself first.
-- A socket is restarted, along with its running service. One that is not listening is restarted even
-  without an edit.
+- A timer uses its new schedule and command. If the new time has already passed today, the job waits
+  for its next turn. Do not run `systemctl daemon-reload` yourself before the task, because the job
+  may then start at once.
+- A socket is restarted, along with its running service. A socket that is active but no longer
+  listens is restarted even without an edit.
 
 ## On Windows
 

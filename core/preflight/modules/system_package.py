@@ -10,14 +10,15 @@
     autoremove: true
 ```
 
-A task takes one of `packages`, `src`, `remote_src` and `upgrade`, or just `autoremove`. Recommended
-packages are not installed, so list those that you need.
+Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. You can add `autoremove` to
+the task, or use `autoremove` alone. Recommended packages are not installed, so list those that you
+need.
 
 ## The diff
 
 The diff lists everything that the package manager would install, upgrade or remove, including
-dependencies. The task never removes a package that its diff did not list. It warns if it must
-remove one that you did not name.
+dependencies. The task never removes a package that its diff did not list. You get a warning if a
+package that you did not name must be removed.
 
 A review approves the packages that you named, and every removal. The dependencies to install or
 upgrade may still change, for example with a newer index.
@@ -35,11 +36,12 @@ A check downloads apt's index into a temporary folder, and dnf's into its cache.
 
 ## Cleaning up
 
-`autoremove` spares only the packages of its own task, not those that another task lists. With dnf,
-what an upgrade leaves unused is removed in the next run.
+`autoremove` never removes a package that the same task lists. It does not know your other tasks, so
+it may remove one of their packages that was installed as a dependency. With dnf, packages that an
+upgrade leaves unused are removed only in the next run.
 
-With apt, `purge` also cleans up after `absent` packages that were removed earlier. dnf ignores it:
-it always deletes unmodified configuration, and keeps the rest.
+With apt, `purge` also cleans up after `absent` packages that were removed earlier. With dnf,
+`purge` has no effect: dnf always deletes unmodified configuration files, and keeps edited ones.
 
 ## After an interruption
 
@@ -113,8 +115,8 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     version: Scalar | None = None
     """The exact version, which may be a downgrade."""
     ensure: Literal["present", "latest", "absent"] = "present"
-    """`latest` also upgrades the package. One that has left only its configuration counts as
-    `absent`."""
+    """`latest` also upgrades the package. A removed package counts as `absent` even if its
+    configuration files remain."""
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -124,7 +126,8 @@ class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """The packages. Each is a name, or a map of the fields below."""
     src: ControllerPath | None = None
     """A .deb or .rpm file on the controller. It is installed with its dependencies, unless that
-    exact version is there. A check sends only its header."""
+    exact version is there. A check uploads only the start of the file, which names the package and
+    its version."""
     remote_src: Path_ | None = None
     """Like `src`, but for a file on the target."""
     upgrade: bool = False

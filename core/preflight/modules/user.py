@@ -1,7 +1,7 @@
 r"""Creates, changes or removes an account.
 
 ```yaml
-- name: An account for the guides
+- name: A new account for the guides
   user: {name: guide, groups: [video], shell: /bin/bash}
 - name: No login with a password
   user: {name: player, password_hash: "!"}
