@@ -17,14 +17,15 @@ A check lists all of `dest`, so give each archive its own folder, or set `create
 ## Differences from tar and unzip
 
 Nothing is ever written outside `dest`. The whole archive is refused if it has an absolute name, a
-`..` or an entry below a link. You must exclude devices and links that may point outside. On
-Windows, exclude all symbolic links.
+`..` or an entry below a link. You must exclude all device files, and any link that may point
+outside `dest`. On Windows, exclude all symbolic links.
 
-- An entry never replaces one of another kind, such as a folder with a file.
+- A file from the archive never replaces a folder in `dest`. The same holds for any two entries of
+  different kinds.
 - The task fails if `strip_components` gives two files the same name, or if nothing is left to
   unpack.
 - New entries get their mode from the archive, minus setuid, setgid and write access for the group
-  and others. Existing ones keep their [permissions](sync.md#permissions).
+  and others. Existing files keep their [permissions](sync.md#permissions).
 - Hard links become copies. Owners and modification times are not copied.
 - Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
 
@@ -33,17 +34,18 @@ Windows, exclude all symbolic links.
 Names must be [legal on the target](../transfers.md#sources-and-names). In a tar file, they must be
 UTF-8.
 
-Windows Explorer writes zip files in the code page of its language. Set `encoding` for those.
-Otherwise, names that are not UTF-8 are read as code page 437, with a warning.
+Windows Explorer writes zip files in the code page of its language. Set `encoding` for such a zip
+file. Otherwise, names that are not UTF-8 are read as code page 437, with a warning.
 
 A backslash separates folders if the zip file was made on Windows, or if the target forbids it in
 names.
 
 ## Archives on the target
 
-On a slow line, prefer `src`. The controller fetches each version of a `remote_src` once to examine
-it, even in a dry run. The target then unpacks it with `tar`, `unzip` or .NET. If it cannot, as with
-tar files on Windows, the controller sends the files back.
+On a slow line, prefer `src`. To see what a `remote_src` contains, the controller must fetch it from
+the target. That happens once for each version of the archive, even in a dry run. The target then
+unpacks it with `tar`, `unzip` or .NET. If the target lacks a suitable tool, as Windows does for tar
+files, the controller unpacks the archive and sends the files back.
 
 ## Limits
 
@@ -157,7 +159,8 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     and files that are not that deep are left out."""
     exclude: list[str] = []
     """[Patterns](../transfers.md#excludes) for what to leave out, applied after stripping. A plain
-    name such as `__MACOSX` also matches a stripped folder, unless that would exclude everything."""
+    name such as `__MACOSX` also matches the leading folders that are stripped, unless the whole
+    archive would then be excluded."""
     encoding: str | None = None
     """The code page of a zip file's [names](#file-names), such as `cp850` in Western Europe or
     `cp932` in Japan."""

@@ -16,8 +16,9 @@ The task changes nothing, so it also runs in a dry run and needs no approval in 
 
 ## In a dry run
 
-A condition may be false only because earlier changes have not been applied yet. If it reads a
-task's result while changes are pending, the task is therefore `ignored` instead of `failed`.
+A condition may be false only because earlier changes have not been applied yet. So if a false
+condition reads a task's result while changes are pending, the `assert` is shown as `ignored`
+instead of `failed`.
 """
 
 from __future__ import annotations

@@ -16,25 +16,25 @@ target needs cron and its `crontab` program.
 
 ## Jobs
 
-Each job is marked with the comment `# preflight: NAME`. The task takes over an identical line
-without that comment, or an Ansible job of the same name. It also restores a job that someone has
-commented out.
+Each job is marked with the comment `# preflight: NAME`. If the crontab already has the same line
+without that comment, or an Ansible job of the same name, the task takes that job over instead of
+adding a second one. It also restores a job that someone has commented out.
 
-Write `job` as you would in a shell, because each `%` is escaped for you. If the command has a
-backslash before `%` or before another backslash, put it in a script. Versions of cron read those
-differently.
+Write `job` as you would in a shell, because each `%` is escaped for you. Versions of cron disagree
+about a backslash before `%` or before another backslash. If your command needs such a backslash,
+put the command in a script.
 
 A range cannot span midnight, so write the night as `22-23,0-6`. If you limit both the day of the
 month and the day of the week, cron runs the job when either matches.
 
 ## Variables
 
-A variable applies to all jobs below it, including other people's. A new one goes to the top, and an
-existing one is changed in place. cron does not expand `$NAME` in a value.
+A variable applies to all jobs below it, including other people's. A new variable goes to the top of
+the crontab, and an existing variable is changed in place. cron does not expand `$NAME` in a value.
 
 ## Files in /etc/cron.d
 
-These files need root. A new one gets the mode `0644`, and any file with a secret gets `0600`. A
+These files need root. A new file gets the mode `0644`, and any file with a secret gets `0600`. A
 file is deleted when its last line is removed.
 
 The task fails if the file is a link. It also fails if anyone but root can write to the file,
@@ -151,7 +151,8 @@ class CronParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     value: Scalar | None = None
     """The variable's value. It cannot begin or end with a space."""
     user: _Account | None = None
-    """The account that runs the job. The default is the task's own, and any other needs root."""
+    """The account that runs the job. The default is the account that runs the task. For any other
+    account, the task needs root."""
     file: _FileName | None = None
     """A file in `/etc/cron.d` to use instead of the account's crontab."""
     ensure: Literal["present", "absent"] = "present"

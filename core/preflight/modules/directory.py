@@ -9,9 +9,9 @@
 
 ## Parents
 
-Missing parents are created. They get your `owner` and `group` only inside that owner's home, or
-inside another directory of that owner. So a new `/home/kiosk/.config` belongs to `kiosk`, but the
-example's `/srv/media` belongs to root.
+Missing parents are created. A new parent gets the task's `owner` and `group` only if it lies in
+that owner's home, or in another directory that belongs to that owner. So a new
+`/home/kiosk/.config` belongs to `kiosk`, but the example's `/srv/media` belongs to root.
 """
 
 from __future__ import annotations

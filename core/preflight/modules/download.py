@@ -19,11 +19,12 @@ applied, so use `file` for a target without a network.
 
 ## Which machine downloads
 
-By default, the target fetches the file, which on POSIX needs `curl`. With `via: controller`, the
-controller fetches it and uploads it. Targets that need it at the same time then share one download.
-Progress and `--bandwidth-limit` cover only that upload.
+By default, the target fetches the file. A POSIX target needs `curl` for that. With `via:
+controller`, the controller fetches it and uploads it. Targets that need it at the same time then
+share one download. Progress and `--bandwidth-limit` cover only that upload.
 
-Either machine verifies certificates against its own store.
+The downloading machine verifies the server's certificate against its own list of trusted
+authorities.
 
 ## Logging in
 
@@ -36,14 +37,15 @@ the filters `urlencode | replace('/', '%2F')`.
 ## Redirects and compression
 
 Redirects are followed [much as by
-`curl -L`](../../internals/mechanics.md#the-requests-of-download). Headers and credentials never
-follow one to another host, port or scheme.
+`curl -L`](../../internals/mechanics.md#the-requests-of-download). If a redirect leads to another
+host, port or scheme, your headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused. You also get a warning if an HTML
 page is saved under another extension.
 
-If the server compresses the file with gzip, it is unpacked. That needs room for both forms, and
-`gzip` on a POSIX target. Other compressions are refused.
+If the server compresses the file with gzip, the task unpacks it. The disk then needs room for both
+the packed and the unpacked file, and a POSIX target needs the program `gzip`. Other compressions
+are refused.
 
 ## Interruptions
 

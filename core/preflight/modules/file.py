@@ -19,14 +19,14 @@ would be readable by others.
 
 As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
 
-Only root can replace another account's file and keep its owner. Any other account becomes the new
-owner, with a warning.
+Only root can replace another account's file and keep its owner. If the task runs as any other
+account, that account becomes the file's new owner, and you get a warning.
 
 ## Validating new content
 
 `validate` protects a file that must never be broken, such as `sudoers`. The command runs on the
-target, without a shell. Unless it exits with 0, the task fails with its output, and the old file
-stays. A dry run does not validate.
+target, without a shell. If the command does not exit with 0, the task fails and shows the command's
+output, and the old file stays. A dry run does not validate.
 
 `%s` stands for a temporary file with the new content and the final name, mode and owner. That file
 is in a hidden folder beside `dest`, so relative includes do not work. If you start a shell

@@ -20,25 +20,27 @@ the whitespace around a line, and a replaced line keeps its indentation.
 
 ## Which line is replaced
 
-If several lines match, the last is replaced. You get a warning if another match differs and is not
-a comment. Set `match` to choose for yourself. If no line matches `like`, a match that is commented
-out with `#` or `;` is replaced.
+If several lines match, the last is replaced. You get a warning if another matching line has
+different text, unless that line is a comment. Set `match` to choose for yourself. If no line
+matches `like`, a match that is commented out with `#` or `;` is replaced.
 
-If your `line` does not match the pattern itself, every match is replaced, except for comments.
-Otherwise each run would replace one more line.
+If your new `line` does not itself match `like` or `regex`, every match is replaced, except for
+comments. Otherwise each run would replace one more line.
 
-With `after` or `before`, a match near that line is preferred. "Near" means above `before`, or from
-`after` to the next line with the same first word, such as `interface`. A match elsewhere is still
-edited or removed, with a warning.
+With `after` or `before`, the task prefers a matching line near that place. For `before`, this means
+any line above it. For `after`, it means the lines down to the next line with the same first word,
+such as the next `interface`. A matching line elsewhere is still edited or removed, with a warning.
 
 ## Sections
 
 A heading in `after`, such as `[all]`, limits the edit to that section. A comment may follow the
-heading in the file. If a section has exactly the name in `after` or `before`, that name is not read
-as a pattern. LightDM's `[Seat:*]` is never a pattern.
+heading in the file. If the file has a heading that equals `after` or `before` exactly, the task
+takes that heading, and does not treat a `*` in it as a wildcard. The `*` in LightDM's `[Seat:*]` is
+never a wildcard.
 
-In sshd's configuration, a match above the first `Match` block is preferred, unless you indent
-`line` or set `after` or `match`. If the line ends up inside a block, you get a warning.
+In sshd's configuration, the lines below `Match` apply only to some logins. So the task prefers a
+line above the first `Match`. To edit a line inside a `Match` block, indent `line`, or set `after`
+or `match`. If the line ends up inside such a block, you get a warning.
 
 ## Blocks
 
@@ -51,11 +53,12 @@ Write patterns in single quotes, so that YAML keeps their backslashes. A search 
 seconds, or one second per MiB of a larger file.
 
 `replace` works like `sed -E 's/regex/replace/g'`. `^` and `$` match at each line, and `\\` is a
-backslash. `\1` is a group, even before a digit, but is refused in `line`. Unlike in sed:
+backslash. `\1` is the first group, even if a digit follows it. Groups work only in `replace`, so
+`\1` in `line` is refused. Unlike in sed:
 
 - `&` is plain text, and `\g<0>` is the whole match.
-- A match can span lines, because `\s` and `[^…]` match a line break. That gives a warning, unless
-  the pattern has `\n` or `(?s)`.
+- A match can span lines, because `\s` and `[^…]` match a line break. You then get a warning, unless
+  `\n` or `(?s)` in the pattern shows that you meant it.
 - A replacement that would change the file again on the next run is refused.
 
 ## Files
@@ -63,8 +66,9 @@ backslash. `\1` is a group, even before a digit, but is refused in `line`. Unlik
 The file may have 8 MiB, before and after the edit. Above 64 KiB, the diff shows only the part that
 changes.
 
-The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Other bytes
-are left alone. If lines end with CR alone, only `replace` can edit them.
+The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Bytes in any
+other encoding are left alone. A file whose lines end with CR alone can be edited only with
+`replace`.
 """
 
 from __future__ import annotations
@@ -176,9 +180,9 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     path: Path_
     """The file. It is created if it is missing, except by `replace`."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the block, or every line that equals `line` or matches the pattern. To limit
-    that, name a [section](#sections) in `after`. `match`, `before` and any other `after` do not
-    limit it."""
+    """`absent` removes the block, or every line that equals `line` or matches the pattern. To
+    remove lines from one [section](#sections) only, name that section in `after`. Nothing else
+    narrows the removal, not even `match` or `before`."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None

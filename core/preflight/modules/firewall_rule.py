@@ -14,8 +14,8 @@ The task describes the whole rule, so a param that you leave out returns to its 
 wins over `allow`.
 
 A change is refused if it could lock out the current SSH connection. A local run protects the SSH
-session that it runs in, or else all open ones. This guard cannot see a VPN or tunnel that carries
-your connection.
+session in which you started it. If there is no such session, it protects all open SSH connections.
+This guard cannot see a VPN or tunnel that carries your connection.
 
 The module uses firewalld if that is running, and otherwise ufw.
 
@@ -28,20 +28,21 @@ the saved rules are compared, so a direct change with `iptables` goes unnoticed.
 
 ### firewalld
 
-Each rule becomes a policy for all zones, named `pf-` plus a hash. That needs version 0.9 or later.
-A rule cannot have both `ports` and `remote_ports`. Every change reloads firewalld, which discards
-its unsaved settings.
+Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
+later. A rule cannot have both `ports` and `remote_ports`. Every change reloads firewalld, which
+discards its unsaved settings.
 
 This was tested with the configuration tools of firewalld 1.3, but not with a running firewalld.
 
 ## On Windows
 
-An existing rule is enabled and gets the `action`. It keeps every other setting that you leave out,
-so the other defaults apply only to new rules. To drop a rule's `program`, remove the rule first. An
-ICMP rule loses its ICMP types if you change its protocol.
+An existing rule is enabled and gets the `action`. The rule keeps every other setting that the task
+leaves out. For those settings, the defaults in the table apply only to a new rule. To drop a rule's
+`program`, remove the rule first. An ICMP rule loses its ICMP types if you change its protocol.
 
 If several rules have the same name, the task edits those that match its `direction`, `protocol` and
-`program`. If none does, it edits them all. `ensure: absent` removes them all.
+`program`. If no rule matches, the task edits all rules of that name. `ensure: absent` always
+removes all rules of that name.
 """
 
 from __future__ import annotations

@@ -46,7 +46,7 @@ class GroupParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the group, unless it is an account's primary group or built into Windows."""
     gid: AccountId | None = None
-    """POSIX only: the group ID. Existing files keep the old one."""
+    """POSIX only: the group ID. If you change the ID, existing files keep the old ID."""
     system: bool = False
     """POSIX only: gives a new group an ID from the system range."""
 

@@ -7,13 +7,13 @@
 
 ## On Linux
 
-The name applies at once, and is saved in `/etc/hostname`. If `/etc/hosts` does not list it yet, it
-replaces the old name on the line for `127.0.1.1`. That line is added if necessary, and aliases are
-kept.
+The name applies at once, and is saved in `/etc/hostname`. If `/etc/hosts` does not list the new
+name yet, the task puts it in place of the old name on the line for `127.0.1.1`. That line is added
+if necessary, and aliases are kept.
 
 Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. The
-task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`. User data that sets
-`preserve_hostname` or `fqdn` still overrides it.
+task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`. If cloud-init's user
+data sets `preserve_hostname` or `fqdn`, that setting still wins over this file.
 
 ## On Windows
 

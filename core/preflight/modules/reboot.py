@@ -19,8 +19,8 @@ to restart.
 `if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. If
 nothing on Debian would create that file, it looks for a newer kernel in `/boot`.
 
-If the system has no way to tell, the task is skipped with a warning. If the tool that it asks
-fails, so does the task.
+If the system has no way to tell, the task is skipped with a warning. If `needs-restarting` or dnf
+reports an error, the task fails.
 
 ## On Windows
 

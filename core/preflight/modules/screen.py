@@ -18,10 +18,10 @@ pointer.
 
 A browser's error page is not blank, but has at most 3% of content. So use `min_content: 5%` for a
 page or film that fills the screen. A logo or a line of text has even less content than an error
-page, so use `like` for those. A failure reports the measured value.
+page, so use `like` if your exhibit shows so little. A failure reports the measured value.
 
-Players go black between clips, so the task fails only if every frame does. It stops at the first
-good frame, or the second with `motion`.
+Players go black between clips, so the task fails only if every captured frame is bad. It stops
+capturing at the first good frame. With `motion`, it needs two good frames.
 
 ## Comparing with a picture
 

@@ -35,13 +35,15 @@ A command that fails, is cancelled or is killed with preflight may leave an inco
 later attempts ignore `creates` until the command has succeeded. In a loop, this holds for every
 item that needed to run and did not succeed.
 
-A command that restarts the machine looks like such a failure, so guard it with `unless` instead.
+A command that restarts the machine looks like such a failure, and would run again despite
+`creates`. So give such a command `unless` instead.
 
-preflight remembers the failure in the [state](../runs.md#state). It still trusts `creates` if:
+preflight remembers the failure in the [state](../runs.md#state). In these cases, the next run
+trusts `creates` although the command has not succeeded:
 
 - the command never started, because its program or `working_dir` was missing;
 - the failure was ignored;
-- you renamed the task, or moved a task that has no name;
+- you renamed the task, or moved a task that has no name, so that preflight takes it for a new task;
 - another run is still writing the file.
 
 It is safest to write to a temporary name, and rename the file on success.

@@ -14,9 +14,9 @@ sees the path without the changes that earlier tasks would make.
 
 ## The result
 
-The fields describe what a link points to, except for `islnk`. As in Ansible, you can also write
-`licence.stat.exists`. If the task [cannot tell](../limits.md#when-a-check-cannot-tell) whether the
-path exists, it fails.
+If the path is a link, the fields describe its destination, and only `islnk` describes the link
+itself. As in Ansible, you can also write `licence.stat.exists`. If the task [cannot
+tell](../limits.md#when-a-check-cannot-tell) whether the path exists, it fails.
 
 | field | contents |
 | --- | --- |

@@ -14,13 +14,14 @@
 
 ## Permissions
 
-Each file gets the [permissions](file.md#permissions) that `file` would give it. A new one also
+Each file gets the [permissions](file.md#permissions) that `file` would give it. A new file also
 inherits its folder's default ACL, and the group of a setgid folder.
 
 A replaced file keeps its owner and group, if the account may set them. Without `mode`, it also
 keeps its mode and [ACL](../posix-targets.md#writing-files).
 
-The diff hides the digest of a file that other accounts cannot read.
+If other accounts cannot read a file, the diff hides its checksum, because a checksum can give away
+a short secret.
 """
 
 from __future__ import annotations

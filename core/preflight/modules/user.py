@@ -10,8 +10,8 @@ r"""Creates, changes or removes an account.
 ## Passwords
 
 Unlike in Ansible, `password` is plain text. Put a hash, or a lock marker such as `!` or `*`, in
-`password_hash`. `password` refuses those, because they would become a working password. It also
-refuses an empty one.
+`password_hash`. `password` refuses a hash or a lock marker, because that text would itself become a
+working password. An empty password is refused too.
 
 Neither param ever appears in a script or on a command line of the target.
 
@@ -20,16 +20,17 @@ Neither param ever appears in a script or on a command line of the target.
 A missing home under `/home` is created again, except for a system account. The task warns if
 `shell` is not installed, or if `password_hash` is not a hash.
 
-The target may need `perl` to compare a `password`. If it cannot compare, every apply sets the
-password, with a warning.
+The target may need `perl` to compare a `password`. If the target cannot compare passwords, every
+apply sets the password, with a warning.
 
 ## On Windows
 
 The account is local. Write built-in groups in English, such as `Administrators`, whatever the
 system language. Checking a `password` that differs counts as a failed sign-in.
 
-An enabled account gets its profile at once, so later tasks can write to `C:\Users\NAME`. Put this
-task before them. If that folder exists first, Windows gives the profile another name.
+An enabled account gets its profile at once, so later tasks can write to `C:\Users\NAME`. Put the
+`user` task before those tasks. If they create the folder first, Windows puts the profile into a
+folder with another name.
 """
 
 from __future__ import annotations
@@ -151,7 +152,8 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     only_groups: bool = False
     """Removes it from all other groups, except its primary group, or `Users` on Windows."""
     home: Path_ | None = None
-    """POSIX only: the home folder. The old contents move there, unless it already exists."""
+    """POSIX only: the home folder. The contents of the old home move there, unless the new folder
+    already exists."""
     shell: Path_ | None = None
     """POSIX only: the login shell."""
     uid: AccountId | None = None

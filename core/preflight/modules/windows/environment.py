@@ -14,7 +14,8 @@ a reboot.
 case, quotes and a final backslash, and do not expand variables.
 
 The value `%Path%;C:\Exhibit` is treated like `add`, because storing it would lose the old `Path`.
-Any other kind of self-reference is refused. With `scope: user`, only `Path` may refer to itself.
+Any other value that contains the variable's own name in `%…%` is refused. With `scope: user`, only
+`Path` may refer to itself.
 """
 
 from __future__ import annotations

@@ -13,8 +13,8 @@ The installer runs only if its product is missing. An MSI installs silently. For
 
 ## Removing a program
 
-An MSI product is removed with `msiexec`, and any other with its `QuietUninstallString`. If it has
-only an `UninstallString`, you must pass the `args` that make that silent.
+An MSI product is removed with `msiexec`, and any other with its `QuietUninstallString`. If the
+product has only an `UninstallString`, you must pass the `args` that make its uninstaller silent.
 """
 
 from __future__ import annotations

@@ -19,11 +19,12 @@ Values that you leave out stay as they are. Keys that Windows itself needs, such
 ## Accounts that are signed out
 
 If `user` is signed out, the task loads that account's registry file and unloads it afterwards, even
-in a dry run. An account that signs in meanwhile gets a temporary profile. A killed run may leave
-the file loaded, so run it again or restart the machine.
+in a dry run. If the user signs in during that moment, Windows gives them a temporary profile. A
+killed run may leave the file loaded, so run the playbook again or restart the machine.
 
-An account that has never signed in is compared with the default profile. It gets its own profile at
-the first change. `HKCU:\Software\Classes` may work only after it has signed in once.
+An account that has never signed in has no profile yet, so the check reads Windows' default profile
+instead. The first change creates the account's own profile. `HKCU:\Software\Classes` may work only
+after the account has signed in once.
 """
 
 from __future__ import annotations
@@ -105,7 +106,8 @@ class Value(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     """The value's name. `(Default)` is the value without a name."""
     type: _TypeName | None = None
     """`string`, `expand_string`, `dword`, `qword`, `binary`, `multi_string`, or a name such as
-    `REG_SZ`. By default, `data` decides, but `0x1F` needs a type."""
+    `REG_SZ`. By default, the type follows from `data`. For a hexadecimal number such as `0x1F`, you
+    must give the type."""
     data: object = None
     """A string, an integer, `true`, `false` or a list. Binary data is a list of bytes."""
     patch: list[Patch] = []

@@ -35,16 +35,18 @@ Use `state` without `execute` to control an existing task and leave its definiti
 Stopping kills the program and its children, without asking them to save. Starting fails if the
 task's account is not signed in. `restarted_if_running` leaves a stopped program alone.
 
-A task counts as running only while its own program does, so a script must wait for the player that
-it starts. [Update the films](../../guides/update-films.md#on-windows) has a complete routine.
+A task counts as running only while its own program does, so if that program is a script that starts
+the player, the script must wait until the player exits. [Update the
+films](../../guides/update-films.md#on-windows) has a complete routine.
 
 ## Existing tasks
 
-An existing task gets the same priority, time limit and conditions as a new one. It loses any
-additional triggers and actions. Its account, repetition and restart settings change only if you set
-them. Its other settings stay.
+If the scheduled task already exists, its priority, time limit and conditions are set as for a new
+task, and any additional triggers and actions are removed. Its account, repetition and restart
+settings change only if you set their params. All its other settings stay.
 
-To change a task that has a stored password, you must set `run_as`. That discards the password.
+To change a task that has a stored password, you must set `run_as`. The stored password is then
+discarded.
 """
 
 from __future__ import annotations
@@ -116,8 +118,8 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """After the trigger, starts the program again at this interval if it has ended. Use `1m` to 31
     days, or `0` for never."""
     restart_on_failure: bool | None = None
-    """Retries each minute, 255 times, if Windows cannot start the program. For one that crashes or
-    exits, use `repeat_every`."""
+    """Retries each minute, 255 times, if Windows cannot start the program. For a program that
+    crashes or exits, use `repeat_every`."""
     start_now: bool = False
     """Starts the task if it was changed, has never run, or could not start last time. A running
     program is not restarted."""

@@ -9,8 +9,8 @@
 ## Versions
 
 Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget knows only a
-lower bound, such as `> 3.0.17.4`. Any `version` from that bound up is then accepted, with a
-warning.
+lower bound for the installed version, such as `> 3.0.17.4`. Any `version` from that bound up is
+then accepted, with a warning.
 
 winget refuses to downgrade, so remove the package in an earlier task.
 
@@ -20,8 +20,9 @@ An account cannot set up winget over WinRM or SSH, even with `become`. Sign in a
 account, and run `winget source update` once. Or use [package](package.md) or
 [chocolatey_package](chocolatey_package.md).
 
-If winget does not work for the account, the task tries it as SYSTEM through a temporary scheduled
-task, even in a dry run. Microsoft does not support that, and it has limits:
+If winget does not work for the account, the task runs winget as SYSTEM through a temporary
+scheduled task, even in a dry run. Microsoft does not support winget as SYSTEM, and these limits
+apply:
 
 - All packages must be `present`, come from the source `winget`, and have `scope: machine`. Their
   installers must declare that scope.
