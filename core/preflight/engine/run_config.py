@@ -199,6 +199,7 @@ def builtin_inputs(name: str) -> ModuleInputs:
         effects=builtin.effects,
         intent=builtin.intent,
         list_paths=_list_paths,
+        list_folder=builtin.list_folder,
     )
 
 

@@ -169,6 +169,8 @@ def _it_was_overwritten(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
     bases, inputs = task.playbook.bases, task.inputs
     watched = () if inputs.spec.read_only else bases.watched(inputs)
     values = bases.claims(inputs, entry.basis) | dict.fromkeys(watched)
+    for marks in bases.copied_files(inputs):
+        values |= dict.fromkeys(sorted(marks.intersection(task.ledger.writes)))
     shared_files = bases.shared_files(inputs)
     for claim in (*values, *shared_files):
         write = task.ledger.writes.get(claim)

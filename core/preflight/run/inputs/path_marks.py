@@ -8,7 +8,7 @@ their digests.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from preflight.interfaces.effects import Effects, Touch, Verb, undoes
 from preflight.interfaces.resources import normal_path, path_resource
@@ -47,6 +47,17 @@ def marks_on_shared_file(effects: Effects) -> Iterator[Mark]:
     if effects.shares_file:
         for _, path in _named_paths(effects):
             yield _WRITTEN, path
+
+
+def marks_on_copies(folder: str, names: Iterable[str]) -> Iterator[Mark]:
+    """Yield the marks that may undo the files that a task has copied into ``folder``."""
+    parents: set[str] = set()
+    for name in names:
+        path = normal_path(f"{folder}/{name}")
+        yield from ((_WRITTEN, path), (_REMOVED, path))
+        parents.update(_parents(path))
+    for parent in parents:
+        yield from ((_DELETED, parent), (_REPLACED, parent))
 
 
 def _changes_around(path: str) -> Iterator[tuple[Mark, Touch]]:

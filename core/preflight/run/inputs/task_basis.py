@@ -20,19 +20,25 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from itertools import islice
+from itertools import islice, product
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
-from preflight.interfaces.effects import CONTENT, Effects
+from preflight.interfaces.effects import CONTENT, Effects, Touch
 from preflight.interfaces.sources import hash_source
 from preflight.project.inventory.hosts import Host
 from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
-from preflight.run.inputs.path_marks import Mark, marks_left, marks_on_shared_file, marks_watched
+from preflight.run.inputs.path_marks import (
+    Mark,
+    marks_left,
+    marks_on_copies,
+    marks_on_shared_file,
+    marks_watched,
+)
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, significant_fields
 
@@ -58,6 +64,7 @@ class BasisDigests:
         self._secret_files = secret_files
         self._custom_facts = custom_facts
         self._definitions: dict[str, tuple[str, list[Text]]] = {}
+        self._copies: dict[tuple[Path, Touch], frozenset[str]] = {}
 
     def definition(self, inputs: TaskInputs) -> str:
         """Return the digest of a task as it is written, whatever its name and place."""
@@ -103,6 +110,22 @@ class BasisDigests:
     def shared_files(self, inputs: TaskInputs) -> list[str]:
         """Return the digests of the marks on a file of which a task manages only some lines."""
         return self._mark_digests(inputs, marks_on_shared_file)
+
+    def copied_files(self, inputs: TaskInputs) -> Iterator[frozenset[str]]:
+        """Yield, for each source folder, the digests of the marks that may undo its copies."""
+        list_folder = inputs.module.list_folder
+        if list_folder is None:
+            return
+        with suppress(PreflightError, OSError):  # the basis notices a source that has gone
+            for _, args in islice(inputs.items.runnable(), _MAX_ITEMS):
+                folders = [inputs.resolve(name) for _, name in inputs.sources(args)]
+                for folder, change in product(folders, inputs.effects(args).changes):
+                    if (folder, change) not in self._copies:
+                        names = list_folder(folder, change.exclude)
+                        files = [name for name in names if not (folder / name).is_dir()]
+                        marks = marks_on_copies(change.path, files)
+                        self._copies[folder, change] = frozenset(map(self._digests.of_value, marks))
+                    yield self._copies[folder, change]
 
     def _mark_digests(
         self, inputs: TaskInputs, marks_of: Callable[[Effects], Iterable[Mark]]

@@ -65,6 +65,7 @@ class ModuleInputs(NamedTuple):
     effects: Callable[[Args], Effects] = undeclared
     intent: Callable[[Args], str] | None = None
     list_paths: ListPaths | None = None
+    list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None
 
 
 class TaskInputs:

@@ -113,6 +113,28 @@ async def test_a_task_that_another_overwrote_is_uncertain(site):
     assert await site.verdict() == ("unchecked", [], {"overwritten": ["note"]})
 
 
+@pytest.mark.parametrize("options", [{}, {"delete": True, "exclude": ["*.own"]}])
+@pytest.mark.parametrize(
+    ("later", "undoes"),
+    [
+        ({"file_line": {"path": "copy/sub/conf", "line": "b"}}, True),
+        ({"file": {"dest": "copy/sub/conf", "content": "b"}}, True),
+        ({"file": {"dest": "copy/sub/conf", "ensure": "absent"}}, True),
+        ({"directory": {"path": "copy/sub", "ensure": "absent"}}, True),
+        ({"file": {"dest": "copy/sub/conf.own", "content": "b"}}, False),
+    ],
+)
+async def test_a_sync_is_overwritten_with_one_of_its_own_files(site, options, later, undoes):
+    site.write("source/sub/conf", "a\n")
+    tasks = [{"name": "Copy", "sync": {"src": "source", "dest": "copy", **options}}, later]
+    site.playbook(*json.loads(json.dumps(tasks).replace('"copy', f'"{site.folder}/copy')))
+    await site.apply()
+    overwritten = ("unchecked", [], {"overwritten": ["copy"]})
+    assert await site.verdict() == (overwritten if undoes else IN_ORDER)
+    await site.check()
+    assert (await site.verdict())[1] == (["copy"] if undoes else [])
+
+
 async def test_a_killed_apply_voids_the_evidence_before_it(site):
     await site.apply()
     await site.apply()
