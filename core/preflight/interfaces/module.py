@@ -80,7 +80,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
 
     If ``essential`` is set, a review binds it instead of ``changes`` and ``message``. It leaves out
-    what the other changes need and an earlier task may provide, such as the folder of a new file.
+    what the other changes need and an earlier task may provide, such as the folder of a new file,
+    and what makes no difference to the result, such as whether a service runs before its restart.
 
     Three fields tell a review what is lost beyond what ``changes`` identifies. ``removes`` has the
     paths that go with all their content. ``stamps`` has the size and time of other files that are

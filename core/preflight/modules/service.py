@@ -428,7 +428,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             enabled = unit.enabled or "no unit file"
             return Diff(message=f"{name} is up to date: {unit.active}, {enabled}")
         summary = ", ".join(f"{change.before} → {change.after}" for change in changes)
-        return Diff(changes=changes, message=f"{name}: {summary}")
+        essential = without_earlier_state(changes, name, params)
+        return Diff(changes=changes, essential=essential, message=f"{name}: {summary}")
 
     def warnings(
         self, params: ServiceParams, unit: Unit, diff: Diff, _ctx: TaskContext
@@ -484,6 +485,19 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             for warning in _startup_warnings(params, state):
                 ctx.warn(warning)
         return Applied(state=state, message=diff.message)
+
+
+def without_earlier_state(
+    changes: list[Change], name: str, params: ServiceParams
+) -> list[Change] | None:
+    """Return what a review binds: the state that the service ends in, and all other changes.
+
+    A service can exit or come back at any time, also because of the update that it is restarted
+    for. Returns ``None`` if its state does not change.
+    """
+    path = f"{name} (state)"
+    others = [change for change in changes if change.path != path]
+    return None if others == changes else [*others, Change(path=path, after=params.state)]
 
 
 def _preamble(unit: str, user: str | None) -> str:

@@ -9,7 +9,7 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.service import ServiceParams
+from preflight.modules.service import ServiceParams, without_earlier_state
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid, unsupported_on_windows
 from preflight.modules.windows.support.accounts import builtin_name
@@ -83,7 +83,9 @@ def _diff(params: ServiceParams, service: ServiceState) -> Diff:
             changes += changed(f"{service.name} ({field})", actual or None, desired)
             steps[field] = desired
     status = _diff_status(params, service)
-    return Diff(changes=changes + status.changes, steps={**steps, **status.steps})
+    changes += status.changes
+    essential = without_earlier_state(changes, service.name, params)
+    return Diff(changes=changes, essential=essential, steps={**steps, **status.steps})
 
 
 def _diff_removal(service: ServiceState) -> Diff:

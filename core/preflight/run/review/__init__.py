@@ -23,4 +23,7 @@ at that same point.** Any other task is compared in its turn.
 
 An edit of a file whose earlier content is known, because this run writes it, does not wait but
 *builds on* those tasks. The review shows its true diff, and it must find exactly that content.
+
+A module may leave out of the comparison what makes no difference to the result
+(``CheckResult.essential``). So an approved restart runs even if the update has ended the service.
 """

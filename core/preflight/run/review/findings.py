@@ -163,6 +163,10 @@ class Findings:
             parts.append([self.losses, self.as_written, self._uncertain])
         return keyed_digest(key, parts)
 
+    def matches(self, reviewed: str, key: bytes, unchecked: set[int]) -> bool:
+        """Return whether a review found the same. An earlier release may have bound whole diffs."""
+        return any(self.digest(key, unchecked, whole=whole) == reviewed for whole in (False, True))
+
     def _add_effects(self, effects: Effects) -> None:
         self._touches.update(dict.fromkeys(effects.touches))
         if _WIDENING.index(effects.reach) > _WIDENING.index(self._reach):

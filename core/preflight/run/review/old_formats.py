@@ -45,9 +45,7 @@ class OldApproval:
     def authorize(self, findings: Findings, key: bytes) -> None:
         """Raise ``ReviewError`` unless the check has found the approved diff."""
         if (expected := self._expected) is not None:
-            unchecked = indexes_of(expected.unchecked)
-            digests = findings.digest(key, unchecked), findings.digest(key, unchecked, whole=True)
-            matches = expected.diff in digests
+            matches = findings.matches(expected.diff, key, indexes_of(expected.unchecked))
         elif self._approval:
             matches = self._version_1.matches(self._approval)
         elif self._inputs.spec.reads:

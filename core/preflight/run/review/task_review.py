@@ -340,8 +340,8 @@ class TaskReview:
         unchecked = indexes_of(expected.unchecked)
         if findings.failure is not None and not findings.unchecked <= unchecked:
             raise not_as_reviewed(f"its check now fails ({findings.failure.message})")
-        is_same = (
-            findings.unchecked <= unchecked and findings.digest(key, unchecked) == expected.diff
+        is_same = findings.unchecked <= unchecked and findings.matches(
+            expected.diff, key, unchecked
         )
         # If its work is done, as after an interrupted apply, it has nothing to overwrite.
         if not is_same and not (findings.is_in_order and not self._inputs.spec.reads):
@@ -366,7 +366,7 @@ class TaskReview:
         findings, target = self._findings, self._target
         self._gate.losses = findings.losses
         if not expected.needs_rehearsal:
-            if findings.digest(key, set()) != expected.diff:
+            if not findings.matches(expected.diff, key, set()):
                 raise self._differs()
             self._gate.collateral = findings.collateral
             return
