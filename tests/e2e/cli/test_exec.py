@@ -6,6 +6,7 @@ import yaml
 from preflight.events.history import commands_folder, list_runs
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook
 from tests.support.command import preflight
+from tests.support.secret_project import make_project
 
 
 @pytest.fixture
@@ -61,3 +62,17 @@ def test_powershell_keeps_parameter_names_bare_and_quotes_values():
 def test_warns_about_data_on_stdin(project, data):
     outcome = preflight(project, "exec", "-t", "a", "--", "cat", stdin=data)
     assert (outcome.code, outcome.out.count("standard input is not passed")) == (0, len(data) > 0)
+
+
+@pytest.mark.parametrize("secret", ["Sommer2027x", "Sommer{{2027x", "Sommer'2027x"])
+def test_secret_in_the_command_is_in_no_event(project, secret):
+    make_project(
+        project, {"pw": secret}, inventory={"hosts": [{"name": "a", "transport": "local"}]}
+    )
+    flags = "-t", "a", "--output", "json"
+    outcome = preflight(project, "exec", *flags, "--", "echo", secret)
+    assert outcome.code == 0, outcome.err
+    (run,) = list_runs(project)
+    stored = [path.read_text() for path in run.folder.rglob("*") if path.is_file()]
+    for text in (outcome.out, outcome.err, str(run.folder), *stored):
+        assert [line for line in text.lower().splitlines() if "2027x" in line] == []

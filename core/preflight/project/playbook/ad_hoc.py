@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence, Set
 from typing import cast
 
 from preflight.events.masking import truncate
+from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
 
 PASSWORD_VARIABLE = "become_password"
 """The variable, of a host or from ``--secret-var``, that ``--become`` gives to sudo."""
@@ -39,20 +40,31 @@ def ad_hoc_playbook(
 
     sh = command[0] if len(command) == 1 else shlex.join(command)
     powershell = command[0] if len(command) == 1 else _powershell_call(command)
-    name = truncate(sh.strip().replace("\n", " "), _MAX_NAME_CHARS)
+    name = _name(sh)
     posix: dict[str, object] = {
-        "name": _literal(name),
+        "name": name,
+        "id": SH_COMMAND_ID,
         "shell": {"cmd": "sh", "args": ["-c", _literal(sh)]},
     }
     if become:
         posix["become"] = BECOME
-    windows = {"name": _literal(name), "powershell": {"script": _literal(powershell)}}
+    windows = {
+        "name": name,
+        "id": POWERSHELL_COMMAND_ID,
+        "powershell": {"script": _literal(powershell)},
+    }
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):
         tasks = [{**posix, "when": f"not ({_IS_WINDOWS})"}, {**windows, "when": _IS_WINDOWS}]
-    title = "! " + re.sub(r"\{(?=\{)", "{ ", name)  # a playbook's name cannot hold a template
     dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
-    return dump({"name": title, "tasks": tasks}, sort_keys=False)
+    return dump({"name": f"! {name}", "tasks": tasks}, sort_keys=False)
+
+
+def _name(command: str) -> str:
+    """Shorten a command. It ends before ``{{``, since masking would miss an escaped secret."""
+    text = command.strip().replace("\n", " ")
+    limit = text.index("{{") + 1 if "{{" in text else _MAX_NAME_CHARS
+    return truncate(text, min(limit, _MAX_NAME_CHARS))
 
 
 def _literal(text: str) -> str:

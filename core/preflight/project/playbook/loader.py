@@ -33,7 +33,7 @@ from preflight.project.playbook.raw import (
     split_names,
 )
 from preflight.project.playbook.steps import Step, StepReader
-from preflight.project.playbook.task_keys import task_keys
+from preflight.project.playbook.task_keys import key_text, task_keys
 from preflight.project.playbook.used_vars import link_results
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import convert as as_type
@@ -229,7 +229,8 @@ class _Loader:
 
     def _sort_steps(self, steps: Sequence[Step], prefix: str = "") -> list[Step]:
         """Assign keys to sibling steps, resolve their references and sort them for execution."""
-        keys = [prefix + key for key in task_keys([step.spec.name for step in steps])]
+        texts = [key_text(step.spec.name, step.spec.id) for step in steps]
+        keys = [prefix + key for key in task_keys(texts)]
         specs = [replace(step.spec, key=key) for step, key in zip(steps, keys, strict=True)]
         by_key = {
             spec.key: step._replace(spec=spec) for step, spec in zip(steps, specs, strict=True)

@@ -7,6 +7,18 @@ from collections.abc import Sequence
 
 _MAX_KEY = 80  # characters; kept short because every event carries a key
 
+SH_COMMAND_ID = "preflight-one-off-sh"
+POWERSHELL_COMMAND_ID = "preflight-one-off-powershell"
+
+
+def key_text(name: str, task_id: str) -> str:
+    """Return the text from which a task's key is made.
+
+    That is its name, unless its id marks it as a one-off command. Such a task is named after the
+    command, which may hold a secret, and keys are not masked.
+    """
+    return "command" if task_id in (SH_COMMAND_ID, POWERSHELL_COMMAND_ID) else name
+
 
 def slug(text: str) -> str:
     """Lowercase ``text`` and replace everything but letters and digits with dashes."""
