@@ -66,6 +66,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     none. A task that several playbooks share is listed once. ``new_health_checks`` names, by
     playbook, a check that was added after the last verdict. ``was_left_out`` means that a
     playbook's latest run was cancelled or halted before it started on the target.
+    ``superseded_health`` lists the playbooks whose checks have all passed elsewhere since.
     """
 
     playbooks: dict[str, str] = {}
@@ -73,6 +74,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     uncertainties: list[Uncertainty] = []
     new_health_checks: dict[str, str] = {}
     was_left_out: bool = False
+    superseded_health: list[str] = []
 
     @property
     def has_nothing_pending(self) -> bool:

@@ -100,7 +100,8 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
 
     ``restart_cause`` names the task that needs a restart, as of ``restart_at``, or is empty.
     The dictionaries are keyed by playbook: ``started_checks`` has the keys of the health checks
-    of its latest run, and ``applied_with`` the groups that its applies were started for.
+    of its latest run, ``last_healthy`` its latest healthy verdict even if another has followed,
+    and ``applied_with`` the groups that its applies were started for.
     """
 
     results: list[Result] = []
@@ -108,6 +109,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     restart_at: str = ""
     health: dict[str, Health] = {}
     started_checks: dict[str, list[str]] = {}
+    last_healthy: dict[str, Health] = {}
     applied_with: dict[str, list[str]] = {}
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
     legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
@@ -314,6 +316,8 @@ class _Summary:
             verdict = Health(event.verdict, reason, event.ts, run.run_id, run.playbook)
             keys = history.started_checks.get(run.playbook)
             health[run.playbook] = replace(verdict, check_keys=keys)
+            if event.verdict == "healthy":
+                history.last_healthy[run.playbook] = health[run.playbook]
 
     def _begin_health(self, run: Run, event: TargetStarted) -> None:
         """Note the run's checks. A first verdict is unknown, in case the run dies before it."""

@@ -53,6 +53,7 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.link.protocol import is_listening
 from preflight.run.state.files import read_state
 from preflight.status.playbooks import LoadedPlaybook, Playbooks, always_changes, masked_scopes
+from preflight.status.shared_health import superseded_health
 from preflight.status.state_diff import may_run, owed_tasks
 from preflight.status.targets import TargetStatus
 
@@ -78,8 +79,10 @@ async def assess(
         ledger, sighting, history = status.history.read_ledger(), status.sighting, status.history
         run_ids = [*ledger.displaced_applies, *(each.run_id for each in ledger.attempts.values())]
         assessor = _Assessor(status, ledger, live=set(filter(is_live, run_ids)))
+        loaded: list[LoadedPlaybook] = []
         for playbook in playbooks.meant_for(status, ledger):
             if isinstance(playbook, LoadedPlaybook):
+                loaded.append(playbook)
                 await assessor.add_playbook(playbook)
             else:
                 assessor.add_problem(playbook.name, playbook.problem)
@@ -87,7 +90,8 @@ async def assess(
             assessor.add(Uncertainty(Cause.NO_LOGIN, at=sighting.checked_at, detail=sighting.error))
         if task := history.restart_cause:
             assessor.add(Uncertainty(Cause.RESTART, at=history.restart_at, detail=task))
-        assessments[status.host.name] = assessor.result()
+        superseded = await superseded_health(status.host.name, history, loaded)
+        assessments[status.host.name] = replace(assessor.result(), superseded_health=superseded)
     return assessments
 
 

@@ -77,10 +77,16 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
     @property
     def verdicts(self) -> list[Health]:
-        """The health verdict of each playbook. One that is out of date is ``unknown``."""
+        """The health verdict of each playbook. One that is out of date is ``unknown``.
+
+        One whose checks have all passed since, in other playbooks, is left out.
+        """
+        superseded = self.assessment.superseded_health if self.assessment else []
         new_checks = self.assessment.new_health_checks if self.assessment else {}
         verdicts: list[Health] = []
         for health in self.history.health.values():
+            if health.playbook in superseded:
+                continue
             reason = ""
             if health.at < self.sighting.moved_at:
                 reason = "it was checked at another address"

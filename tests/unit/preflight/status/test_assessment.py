@@ -503,3 +503,57 @@ async def test_the_first_of_several_ignored_failures_is_quoted(site):
     await site.apply()
     (uncertainty,) = (await site.status()).uncertainties
     assert "1 == 2" in uncertainty.detail
+
+
+RUNS = {"name": "Runs", **sh("test -e {{ vars.flag }}")}
+IMPORTS = {"import": ["other.yml"]}
+
+
+@pytest.mark.parametrize(
+    ("first", "second"), [("other.yml", "site.yml"), ("site.yml", "other.yml")]
+)
+async def test_latest_verdict_on_the_same_checks_counts(site, first, second):
+    site.other(health=[RUNS], vars={"flag": "up"})
+    site.playbook(NOTE, **IMPORTS)
+    await site.apply(first)
+    assert (await site.status()).verdict == "unhealthy"
+    site.write("up", "")
+    await site.apply(second)
+    assert (await site.status()).verdict == "healthy"
+    (site.folder / "up").unlink()
+    await site.apply(first)
+    assert (await site.status()).verdict == "unhealthy"
+
+
+async def test_repaired_verdict_does_not_return_with_another_failure(site):
+    site.other(health=[RUNS], vars={"flag": "up"})
+    site.playbook(NOTE, health=[{"name": "Own", **sh("test ! -e broken")}], **IMPORTS)
+    await site.apply("other.yml")
+    for name in ("up", "broken"):
+        site.write(name, "")
+        await site.apply()
+    assert [health.playbook for health in (await site.status()).verdicts] == ["site.yml"]
+
+
+@pytest.mark.parametrize("cause", ["variable", "namesake", "tags", "removed", "imported later"])
+async def test_unhealthy_stays_if_its_check_did_not_run_again(site, cause):
+    site.other(health=[FINE, RUNS | {"tags": ["slow"]}], vars={"flag": "up"})
+    await site.apply("other.yml")
+    own = {"health": [FINE, FINE | {"name": "Runs"}]}
+    if cause == "variable":
+        site.write(
+            "site.yml", json.dumps({"tasks": [NOTE], "vars": {"flag": ".", "text": "a"}, **IMPORTS})
+        )
+    elif cause == "namesake":
+        site.playbook(NOTE, **own)
+    elif cause == "imported later":
+        site.playbook(NOTE, health=[FINE])
+    else:
+        site.playbook(NOTE, **IMPORTS)
+    if cause == "removed":
+        site.other(health=[FINE])
+    await site.apply(skip_tags=["slow"] if cause == "tags" else [])
+    if cause == "imported later":
+        site.playbook(NOTE, **IMPORTS)
+    status = await site.status()
+    assert (status.verdict, status.health.playbook) == ("unhealthy", "other.yml")
