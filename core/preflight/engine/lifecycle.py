@@ -9,7 +9,7 @@ import os
 import shutil
 import socket
 from contextlib import AsyncExitStack, suppress
-from functools import partial
+from functools import cache, partial
 from types import TracebackType
 from typing import TYPE_CHECKING
 
@@ -18,7 +18,13 @@ from msgspec.structs import replace
 from preflight import __version__
 from preflight.control import RunControl
 from preflight.engine.preparation import Prepared
-from preflight.engine.run_config import RunConfig, basis_digests, guard_paths, plugin_digests
+from preflight.engine.run_config import (
+    RunConfig,
+    basis_digests,
+    guard_paths,
+    plugin_digests,
+    task_definitions,
+)
 from preflight.errors import ConfigError
 from preflight.events import Event, debug_log
 from preflight.events.bus import Bus, Sink
@@ -218,6 +224,7 @@ class Engine:
             read_only=read_only or bool(key_problem),
             key_problem=key_problem,
             others=prepared.other_playbooks(Digests(key)),
+            definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )
         self.bus.add_sink(recorder)
         return key, recorder

@@ -37,7 +37,7 @@ from preflight.project.templating.template import Scope, render
 from preflight.run.context import RunContext, StateStore
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
-from preflight.run.inputs.task_inputs import ModuleInputs
+from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.secrets.vault import Vault
 from preflight.targets import make_target
@@ -160,6 +160,16 @@ def guard_paths(prepared: Prepared) -> dict[str, GuardPath]:
         if (guard := inputs_of(task.module).effects(task.params).guard_path) is not None:
             guards[task.key] = guard
     return guards
+
+
+def task_definitions(prepared: Prepared, digests: Digests) -> dict[str, str]:
+    """Return the digest of each task as it is written, whatever its name and place, by key."""
+    playbook, bases = prepared.playbook, basis_digests(prepared, digests)
+    module = cache(partial(module_inputs, discovery=prepared.discovery, configs=playbook.plugins))
+    return {
+        task.key: bases.definition(TaskInputs(task, Scope(), module(task.module), playbook.path))
+        for task in playbook.tasks
+    }
 
 
 def _plugin_digest(path: Path) -> str:

@@ -47,6 +47,7 @@ from preflight.run.state.files import VERSION, StatePaths, lock_state, read_stat
 from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
 from preflight.run.state.other_playbooks import OtherPlaybooks, OtherState
 from preflight.run.state.progress import TargetProgress
+from preflight.run.state.removed_tasks import removal_warnings
 from preflight.run.state.triggers import Handlers
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
@@ -69,7 +70,8 @@ class StateRecorder:
     saved in the background and when a target finishes. ``is_active`` reports whether another run,
     given by its id, is alive. A ``read_only`` recorder still tracks which handlers are due.
     ``key_problem`` is set if it is read-only only because the project's key is unavailable.
-    ``guard_paths`` holds those of the tasks that have one, as written, by key.
+    ``guard_paths`` holds those of the tasks that have one, as written, by key. With
+    ``definitions``, the run warns about the removed tasks that it forgets (``removed_tasks.py``).
     """
 
     name = "the state"
@@ -88,6 +90,7 @@ class StateRecorder:
         read_only: bool,
         key_problem: str = "",
         others: OtherPlaybooks | None = None,
+        definitions: Callable[[], Mapping[str, str]] | None = None,
     ) -> None:
         self._paths = paths
         self._playbook = playbook
@@ -104,6 +107,7 @@ class StateRecorder:
         self._read_only = read_only
         self._key_problem = key_problem
         self._others = others
+        self._definitions = definitions
         self._progress: defaultdict[str, TargetProgress] = defaultdict(TargetProgress)
         self._unsaved: dict[str, None] = {}  # an ordered set of targets
         self._timer: asyncio.TimerHandle | None = None
@@ -320,6 +324,10 @@ class StateRecorder:
             with lock_state(path):
                 stored = self._read(target)
                 foreign, warnings = self._foreign_triggers(stored)
+                if self._definitions is not None:
+                    warnings += removal_warnings(
+                        self._playbook, stored.tasks, self._tasks, self._definitions
+                    )
                 previous_holders: list[OtherState] = []
                 if handler_to_adopt:
                     for other in self._other_states(target):
