@@ -124,7 +124,7 @@ def test_script_is_passed_verbatim(
     path.write_text(playbook(SPECIAL_CHARACTERS, rows), encoding="utf-8")
     read, problems = read_playbook(path, builtins=BUILTINS, find_action=lambda *_: None)
     assert not problems
-    assert read.name.startswith("! echo '{ { target.name }}' ")
+    assert read.name == "! echo '…"  # masking would miss a secret with escaped braces
     assert {task.module: task.when for task in read.tasks} == modules
     for task in read.tasks:
         params = render(task.params, Scope())
