@@ -32,8 +32,8 @@ A template puts its value into the script as code. To keep it as text, pass it i
 ## After a failure
 
 A command that fails, is cancelled or is killed with preflight may leave an incomplete file. So
-later attempts ignore `creates` until the command has succeeded. In a loop, this holds for every
-item that needed to run and did not succeed.
+the task distrusts that `creates` path, and no other, until it has made that very path. In a loop,
+this holds for every item that needed to run and did not succeed.
 
 A command that restarts the machine looks like such a failure, and would run again despite
 `creates`. So give such a command `unless` instead.

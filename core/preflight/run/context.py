@@ -66,6 +66,12 @@ class StateStore(Protocol):
     tracked_tasks: frozenset[str]
     """The keys of the tasks for which :meth:`before_change` has an effect."""
 
+    async def before_check(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
+        """Name the digests of a handler's ``items`` and of a task's guard ``paths``, by index."""
+        ...
+
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
     ) -> str:
@@ -82,6 +88,10 @@ class StateStore(Protocol):
 
         The result maps the causes in those runs to the digests of their changed loop items.
         """
+        ...
+
+    async def due_items(self, target: str, handler: str) -> list[str]:
+        """After :meth:`adopt`, return the digests of the due items, unless all of them are due."""
         ...
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:

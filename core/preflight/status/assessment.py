@@ -49,12 +49,14 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
+from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.link.protocol import is_listening
-from preflight.run.state.files import read_state
+from preflight.run.state.files import VERSION, read_state
+from preflight.run.state.model import PlaybookState
 from preflight.status.playbooks import LoadedPlaybook, Playbooks, always_changes, masked_scopes
 from preflight.status.shared_health import superseded_health
-from preflight.status.state_diff import may_run, owed_tasks
+from preflight.status.state_diff import may_run, owed_items, owed_tasks
 from preflight.status.targets import TargetStatus
 
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
@@ -300,7 +302,8 @@ class _Assessor:
 
     async def add_playbook(self, playbook: LoadedPlaybook) -> None:
         plan, attempt = playbook.plans[self._target], self._ledger.attempts.get(playbook.name)
-        scopes, owed = masked_scopes(plan), self._owed_tasks(playbook)
+        scopes, state = masked_scopes(plan), self._state(playbook)
+        owed, due_items = owed_tasks(state, playbook.handlers), owed_items(state, playbook.handlers)
         verdicts: dict[str, _Verdict] = {}
         for spec in plan.tasks:
             inputs = playbook.inputs(spec, scopes.of(spec))
@@ -312,7 +315,9 @@ class _Assessor:
                 last_dead_apply_step=self._last_dead_apply_step,
                 earlier=verdicts,
             )
-            verdicts[spec.key] = await self._judge(task, plan, is_owed=spec.key in owed)
+            has_due_item = bool(due_indexes(inputs, playbook.digests, due_items[spec.key]))
+            is_owed = spec.key in owed or has_due_item
+            verdicts[spec.key] = await self._judge(task, plan, is_owed=is_owed)
             self._report(task, verdicts[spec.key])
         entries = [each.evidence for each in verdicts.values() if each.evidence is not None]
         oldest = min(entries, key=lambda entry: entry.step, default=None)
@@ -327,13 +332,13 @@ class _Assessor:
                 if check.key not in health.check_keys:
                     self._new_health_checks.setdefault(playbook.name, check.name)
 
-    def _owed_tasks(self, playbook: LoadedPlaybook) -> set[str]:
+    def _state(self, playbook: LoadedPlaybook) -> PlaybookState:
         path = playbook.prepared.state_paths.of(self._target, playbook.name)
         try:
-            return owed_tasks(read_state(path, self._target, playbook.digests), playbook.handlers)
+            return read_state(path, self._target, playbook.digests)
         except ConfigError as exc:
             self.add_problem(playbook.name, exc.problems[0])
-            return set()
+            return PlaybookState(version=VERSION, target=self._target)
 
     async def _judge(self, task: _Task, plan: TargetPlan, *, is_owed: bool) -> _Verdict:
         spec, verdict = task.inputs.spec, await self._look_up(task, plan)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Literal, NamedTuple, cast
 
@@ -15,7 +16,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition, render
-from preflight.run.inputs.state_digests import content_digests
+from preflight.run.inputs.state_digests import content_digests, due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import CONTENT_SUFFIX, Digests, read_key
 from preflight.run.state.files import StatePaths, read_state
@@ -79,16 +80,20 @@ async def diff_states(
         target = plan.host.name
         stored: dict[str, TaskState] = {}
         due: set[str] = set()
+        due_items: defaultdict[str, set[str]] = defaultdict(set)
         for path in paths.all_of(target):
             state = read_state(path, target, digests)
             if state.playbook in ("", prepared.playbook_name):
                 stored |= state.tasks
                 due |= owed_tasks(state, handlers)
+                due_items |= owed_items(state, handlers)
         others = list(other_playbooks.states(target, only_unfinished=False))
         removed = _removed_tasks(plan, stored, others)
         for other in others:
             owed = owed_tasks(other.state, other.handlers)
+            their_items = owed_items(other.state, other.handlers)
             for theirs, ours in other.same_tasks.items():
+                due_items[ours] |= their_items[theirs]
                 if theirs in owed:
                     due.add(ours)
                 result = other.state.tasks.get(theirs)
@@ -98,9 +103,14 @@ async def diff_states(
         rows = comparisons[target] = []
         for task in plan.tasks:
             before = stored.get(task.key)
-            if (not task.on_change or task.key in due) and may_run(task, plan, scopes):
+            is_wanted = not task.on_change or task.key in due or due_items[task.key]
+            if is_wanted and may_run(task, plan, scopes):
                 module = module_inputs(task.module, prepared.discovery, playbook.plugins)
                 inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
+                if due_indexes(inputs, digests, due_items[task.key]):
+                    due.add(task.key)
+                if task.on_change and task.key not in due:
+                    continue
                 row = await _compare(inputs, before, digests, secrets.mask)
                 if row.verdict == "same" and before is not None and before.basis is not None:
                     basis = await bases.of(inputs, plan.host, {})
@@ -150,9 +160,27 @@ def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> S
 
 
 def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
-    """Return the keys of the handlers that are due, and of the tasks that are half applied."""
-    due = (key for trigger in state.pending_triggers() for key in handlers.find(trigger, state))
-    return {*due, *(key for key, _ in state.half_applied())}
+    """Return the keys of the handlers that are due, and of the tasks that are half applied.
+
+    If a task did not fail last time, the half-made paths that it remembers were not its paths then.
+    """
+    whole = (trigger for trigger in state.pending_triggers() if not trigger.due_items)
+    due = (key for trigger in whole for key in handlers.find(trigger, state))
+    failed = (
+        key
+        for key, task in state.tasks.items()
+        if task.partial and task.status in ("failed", "cancelled")
+    )
+    return {*due, *failed, *state.in_progress}
+
+
+def owed_items(state: PlaybookState, handlers: Handlers) -> defaultdict[str, set[str]]:
+    """Return the digests of the loop items that are still due, by handler."""
+    items: defaultdict[str, set[str]] = defaultdict(set)
+    for trigger in state.triggers:
+        for key in handlers.find(trigger, state):
+            items[key].update(trigger.due_items)
+    return items
 
 
 def may_run(task: TaskSpec, plan: TargetPlan, scopes: Scopes) -> bool:

@@ -291,3 +291,32 @@ def test_due_handler_fails_if_the_loop_that_it_reads_is_skipped(site):
     loop_over_changed(site, "a")
     assert "is due from an earlier run" in site.apply()
     assert site.read("log") == "a"
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_skipped_item_is_pending_only_while_it_can_run_and_is_reviewed_alone(site, processes):
+    site.targets("one", "two")
+    conf = {"name": "conf", "file": {"dest": "{{ target.name }}", "content": "new"}}
+    restart = {**RESTART, **sh("printf {{ item }} >>{{ target.name }}.log")}
+    loop = {**restart, "for_each": [*"abc"], "when": "item not in [skip, 'c']"}
+    site.playbook(conf, loop, vars={"skip": "none"})
+    site.apply("-e", "skip=b", "--processes", processes)
+    assert "pending" in site.run("status")
+    site.run("check", "site.yml", "--exit-code", "--save", "seen", code=4)
+    site.run("apply", "--reviewed", "seen", "--processes", processes)
+    assert "pending" not in site.run("status")
+    site.run("check", "site.yml", "--exit-code")
+    site.apply()
+    assert (site.read("one.log"), site.read("two.log")) == ("ab", "ab")
+
+
+def test_due_item_with_its_own_source_leaves_the_target_in_order(site):
+    copy = {"on_change": ["conf"], "for_each": [*"ab"], "when": "item != skip"}
+    copy["file"] = {"src": "{{ item }}", "dest": "{{ item }}.copy"}
+    site.playbook(CONF, copy, vars={"skip": "none"})
+    for name in "ab":
+        site.write(name, name)
+    site.apply("-e", "skip=b")
+    site.apply()
+    assert site.read("b.copy") == "b"
+    assert "in order" in site.run("status")

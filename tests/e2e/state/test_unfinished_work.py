@@ -163,3 +163,22 @@ def test_state_without_incomplete_paths_goes_by_position(site):
     site.write("fix", "")
     site.apply()
     assert (site.read("a"), site.read("b")) == ("precious", "part\ndone\n")
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_killed_item_is_remembered_but_not_pending_while_it_is_out_of_the_list(site, processes):
+    site.targets("one", "two")
+    loop = {"name": "film", **download("{{ target.name }}{{ item }}")}
+    site.playbook({**loop, "for_each": [1]})
+    with RunningCommand(site.folder, ["apply", "site.yml"], events=True) as killed:
+        for target in ("one", "two"):
+            killed.wait_for("task_output", target=target)
+    for name in ("one1", "one2", "two1", "two2"):
+        site.write(f"{name}.works", "")
+    site.playbook({**loop, "for_each": [2]})
+    site.apply("--processes", processes)
+    assert "in order" in site.run("status")
+    site.playbook({**loop, "for_each": [1, 2]})
+    for _ in range(2):
+        site.apply("--processes", processes)
+    assert [site.read(name) for name in ("one1", "one2", "two1")] == ["(()", "()", "(()"]

@@ -25,8 +25,10 @@ Method: TypeAlias = Literal[
     "wait",
     "take_turn",
     "end_turn",
+    "before_check",
     "before_change",
     "adopt",
+    "due_items",
     "unfinished",
     "lost_commands",
 ]

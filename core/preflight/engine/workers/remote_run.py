@@ -150,6 +150,11 @@ class RemoteTargetRun(TargetRun):
                 self._allowed_to_change.add(call.task)
                 items, paths = dict(call.items), dict(call.paths)
                 return await state.before_change(self._name, call.task, items, paths)
+            case "before_check" if state:
+                items, paths = dict(call.items), dict(call.paths)
+                return await state.before_check(self._name, call.task, items, paths)
+            case "due_items" if state:
+                return await state.due_items(self._name, call.task)
             case "adopt" if state:
                 return await state.adopt(self._name, call.task)
             case "unfinished" if state:

@@ -141,28 +141,42 @@ class _MainProcess:
         if future is not None and not future.done():
             future.set_result(reply.result)
 
+    async def before_check(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
+        await self._ask(_call_with_items("before_check", target, task, items, paths))
+
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
     ) -> str:
         if task not in self.tracked_tasks:
             return ""
-        call = Call(
-            method="before_change",
-            target=target,
-            task=task,
-            items=tuple(items.items()),
-            paths=tuple(paths.items()),
-        )
+        call = _call_with_items("before_change", target, task, items, paths)
         return str(await self._ask(call) or "")
 
     async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         return cast("dict[str, list[str]] | None", await self.call("adopt", target, handler))
+
+    async def due_items(self, target: str, handler: str) -> list[str]:
+        return cast("list[str]", await self.call("due_items", target, handler))
 
     async def unfinished(self, target: str) -> dict[str, PartialApply]:
         return msgspec.convert(await self.call("unfinished", target), dict[str, PartialApply])
 
     async def lost_commands(self, target: str) -> dict[str, list[str]]:
         return msgspec.convert(await self.call("lost_commands", target), dict[str, list[str]])
+
+
+def _call_with_items(
+    method: Method, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+) -> Call:
+    return Call(
+        method=method,
+        target=target,
+        task=task,
+        items=tuple(items.items()),
+        paths=tuple(paths.items()),
+    )
 
 
 class _RemoteScheduler:

@@ -1,6 +1,9 @@
-"""The digests of a task's sources that the state stores, for ``state diff``."""
+"""The digests of a task's sources and items that the state stores."""
 
 from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
 
 from preflight.errors import PreflightError
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -24,3 +27,22 @@ async def content_digests(inputs: TaskInputs, digests: Digests) -> dict[str, str
     except PreflightError:  # reported when the task runs
         return {}
     return digests.of(contents)
+
+
+def item_digests(inputs: TaskInputs, digests: Digests) -> dict[int, str]:
+    """Return the digests of a loop's items by index, or none if its list is not known."""
+    with suppress(PreflightError):  # reported when the task runs
+        if inputs.items.is_loop:
+            return dict(enumerate(map(digests.of_value, inputs.items.loop.values)))
+    return {}
+
+
+def due_indexes(inputs: TaskInputs, digests: Digests, due_items: Iterable[str]) -> set[int]:
+    """Return the indexes of the due items that are in the list, and known to be enabled."""
+    indexes: set[int] = set()
+    if due := set(due_items):
+        for index, digest in item_digests(inputs, digests).items():
+            with suppress(PreflightError):
+                if digest in due and inputs.items.is_enabled(index):
+                    indexes.add(index)
+    return indexes

@@ -37,6 +37,8 @@ class TaskItems:
         self.is_loop = spec.for_each is not None
         self.secrets: dict[str, None] = {}
         """The names of the secrets that have reached the module, in params or templates."""
+        self.not_due: Collection[int] = ()
+        """The items that are disabled because only others of an ``on_change`` loop are due."""
         self._task_scope = scope
         self._param_scope = scope.tracking_secrets(self.secrets)
         self._enabled: dict[int, bool] = {}
@@ -57,6 +59,8 @@ class TaskItems:
         """Evaluate a loop's ``when`` for one item. Without a loop, it applies to the task."""
         if not self.is_loop:
             return True
+        if index in self.not_due:
+            return False
         if index not in self._enabled:
             self._enabled[index] = self.loop.is_enabled(index)
         return self._enabled[index]

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 import msgspec
+from msgspec.structs import replace
 
 from preflight.events import Status
 from preflight.events.types import Basis
 
 
 class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
-    """A command that did not succeed, so the path that guards it may be incomplete.
+    """The guard paths that a task began to make and did not finish, which cannot be trusted.
 
-    ``creates`` is the digest of that path as written. ``owner`` identifies the run that started
-    the command, until the command ends. In a loop, ``incomplete_paths`` holds the digests of the
-    paths to make again. Without it, all items but the indexes in ``finished_items`` run again.
+    ``incomplete_paths`` holds their digests, oldest first. ``owner`` identifies the run that
+    started the command, until the command ends.
+
+    Earlier releases and retried runs may name no paths. Then all items but the indexes in
+    ``finished_items`` are distrusted, if ``creates`` is the digest of the task's path as written.
     """
 
     creates: str
@@ -44,7 +49,8 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
 
     ``definition`` is a digest of the handler's module and params. ``owner`` identifies the run
     that intends to run the handler, if any. ``items`` holds the digests of the loop items that
-    may have changed, if the handler reads the result of ``cause``.
+    may have changed, if the handler reads the result of ``cause``. With ``due_items``, the
+    handler is a loop that has run, and only its items with these digests are still due.
     """
 
     handler: str
@@ -53,14 +59,15 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
     cause: str = ""
     owner: str = ""
     items: tuple[str, ...] = ()
+    due_items: tuple[str, ...] = ()
 
 
 class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The state of one playbook on one target.
 
     ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``due`` lists
-    the keys of the ``on_change`` tasks that still have to run, and ``triggers`` explains why.
-    ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
+    the keys of the ``on_change`` tasks that still have to run as a whole, and ``triggers`` explains
+    why. ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
     """
 
     version: int
@@ -75,7 +82,11 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
         """Return the triggers, deriving them from ``due`` for files written by version 0.1."""
         return self.triggers or [Trigger(handler=key, name=key) for key in self.due]
 
+    def with_triggers(self, triggers: Collection[Trigger]) -> PlaybookState:
+        due = {trigger.handler for trigger in triggers if not trigger.due_items}
+        return replace(self, due=sorted(due), triggers=sorted(triggers))
+
     def half_applied(self) -> list[tuple[str, PartialApply]]:
-        """Return the guarded tasks that failed, and then those in progress, with their keys."""
-        failed = [(key, task.partial) for key, task in self.tasks.items() if task.partial]
-        return [*failed, *self.in_progress.items()]
+        """Return the tasks that left half-made paths, and then those in progress, by key."""
+        ended = [(key, task.partial) for key, task in self.tasks.items() if task.partial]
+        return [*ended, *self.in_progress.items()]

@@ -89,8 +89,7 @@ class OtherState(NamedTuple):
     def remove_triggers_of(self, handler: str, is_alive: IsAlive) -> None:
         """Remove :meth:`triggers_of` from the file. The caller has locked it since reading it."""
         kept = {each for each in self._triggers(is_alive) if not self._is_left_for(handler, each)}
-        due = {trigger.handler for trigger in kept}
-        write_state(self.path, replace(self.state, due=sorted(due), triggers=sorted(kept)))
+        write_state(self.path, self.state.with_triggers(kept))
 
     def half_applied(self, is_alive: IsAlive) -> dict[str, PartialApply]:
         """Return the half-applied tasks that have no live owner, by our keys."""
@@ -100,13 +99,15 @@ class OtherState(NamedTuple):
             if key in self.same_tasks and not is_alive(partial.owner)
         }
 
-    def remove_half_applied(self, taken: Mapping[str, PartialApply], is_alive: IsAlive) -> None:
-        """Remove those of :meth:`half_applied` that equal ``taken``, under the same lock."""
+    def remove_half_applied(
+        self, taken: Mapping[str, Sequence[PartialApply]], is_alive: IsAlive
+    ) -> None:
+        """Remove those of :meth:`half_applied` that are in ``taken``, under the same lock."""
         stored = self.half_applied(is_alive)
         keys = {
             theirs
             for theirs, ours in self.same_tasks.items()
-            if ours in taken and stored.get(ours) == replace(taken[ours], owner="")
+            if stored.get(ours) in taken.get(ours, ())
         }
         if not keys:
             return

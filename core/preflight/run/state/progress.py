@@ -5,18 +5,42 @@ The recorder may read this from a thread while the run goes on, so readers copy 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 import msgspec
 
 from preflight.run.state.model import PartialApply, TaskState, Trigger
 
+MAX_ABSENT = 10_000
+"""How many unfinished paths or items a task keeps besides those that it has now."""
 
-class _IncompletePaths(msgspec.Struct):
-    """The digests of the guard paths of a loop that cannot be trusted."""
 
-    from_earlier_runs: list[str]  # those that this run does not make
-    by_item: dict[int, str]
+class Backlog(msgspec.Struct):
+    """The unfinished guard paths of a task, or the due items of a handler, as digests.
+
+    What an earlier run left stays until an item with that very digest is done.
+    """
+
+    earlier: list[str] = []
+    """What earlier runs left, oldest first."""
+    current: dict[int, str] = {}
+    """The digests of this run's items, by index."""
+    added: dict[int, str] = {}
+    """Those of them that this run has begun or skipped, and not done."""
+    done: set[str] = set()
+    done_indexes: list[int] = []
+    """Stored only for the releases that go by position."""
+
+    def finish(self, index: int) -> None:
+        self.added.pop(index, None)
+        self.done_indexes.append(index)
+        if index in self.current:
+            self.done.add(self.current[index])
+
+    def remaining(self) -> list[str]:
+        left = [digest for digest in self.earlier if digest not in self.done]
+        if current := set(self.current.copy().values()):
+            absent = [digest for digest in left if digest not in current]
+            left = absent[-MAX_ABSENT:] + [digest for digest in left if digest in current]
+        return list(dict.fromkeys([*left, *self.added.copy().values()]))
 
 
 class TargetProgress(msgspec.Struct):
@@ -38,28 +62,34 @@ class TargetProgress(msgspec.Struct):
     """For each cause, the digests of the loop items that this run may have changed, by index."""
     adopted: dict[str, dict[str, list[str]]] = {}
     """For each handler, its causes in earlier runs, and the digests of their changed items."""
+    due_items: dict[str, Backlog] = {}
+    """For each handler with a loop, the items that are due because ``when`` skipped them."""
 
     in_progress: set[str] = set()
     """The guarded tasks that this run is applying."""
-    inherited: dict[str, PartialApply] = {}
-    """The guarded tasks that earlier runs left half applied."""
+    inherited: dict[str, list[PartialApply]] = {}
+    """What earlier runs left of each guarded task: in other playbooks, and last in this one."""
     stored_elsewhere: set[str] = set()
-    """Those of them that are still in the state of another playbook."""
-    finished_items: dict[str, list[int]] = {}
-    incomplete: dict[str, _IncompletePaths] = {}
+    """The tasks for which some of that is still in the state of another playbook."""
+    half_made: dict[str, Backlog] = {}
+    """For each guarded task, the paths that cannot be trusted."""
 
     def adopt(self, handler: str, foreign: set[Trigger]) -> None:
         """Move the handler's triggers that have no owner from ``foreign`` to this run."""
         for trigger in list(foreign):
             if trigger.handler == handler and not trigger.owner:
                 foreign.remove(trigger)
+                if trigger.due_items:
+                    backlog = self.due_items.setdefault(handler, Backlog())
+                    backlog.earlier = list(dict.fromkeys([*backlog.earlier, *trigger.due_items]))
+                    continue
                 causes = self.adopted.setdefault(handler, {})
                 causes.setdefault(trigger.cause, []).extend(trigger.items)
                 self.triggers.add((handler, trigger.cause))
                 self.maybe_changed.add(trigger.cause)
                 self.due.add(handler)
 
-    def taken_over(self) -> dict[str, PartialApply]:
+    def taken_over(self) -> dict[str, list[PartialApply]]:
         """Return the half-applied tasks of other playbooks that this run has begun or finished."""
         return {
             key: self.inherited[key]
@@ -71,24 +101,3 @@ class TargetProgress(msgspec.Struct):
         """Return the digests of the loop items whose change the handler has yet to see."""
         earlier = self.adopted.get(handler, {}).get(cause, [])
         return [*earlier, *self.changing_items.get(cause, {}).copy().values()]
-
-    def mark_incomplete(self, task: str, paths: Mapping[int, str]) -> None:
-        """Record the paths that the items of a loop are about to make."""
-        earlier: set[str] = set()
-        if task in self.inherited:
-            earlier.update(self.inherited[task].incomplete_paths or ())
-        self.incomplete[task] = _IncompletePaths(
-            from_earlier_runs=sorted(earlier.difference(paths.values())), by_item=dict(paths)
-        )
-
-    def mark_complete(self, task: str, index: int) -> None:
-        """Record that a loop item has left nothing half done."""
-        self.finished_items.setdefault(task, []).append(index)
-        if task in self.incomplete:
-            self.incomplete[task].by_item.pop(index, None)
-
-    def incomplete_paths(self, task: str) -> list[str] | None:
-        """Return the paths that a loop must make again, or ``None`` if it has not begun."""
-        if (paths := self.incomplete.get(task)) is None:
-            return None
-        return [*paths.from_earlier_runs, *paths.by_item.copy().values()]

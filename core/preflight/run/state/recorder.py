@@ -10,14 +10,15 @@ the cause is about to make a change            it is saved; if that fails, the c
 the cause ends, and has changed nothing        it is removed
 the cause changed something, or may have       it stays
 the handler succeeds                           it is removed
+it succeeds, but ``when`` skips some items     it stays for those items, until each has run
 the run finishes the target, or dies           it loses its owner
 a later run reaches the handler                that run *adopts* it: it becomes the owner
 =============================================  ================================================
 
 Concurrent runs neither act on a trigger that has a live owner, nor remove it.
 
-A task with a *guard path*, whose existence shows that it is done, is saved as in progress before
-its change in the same way. If it fails or its run dies, the next run does not trust that path.
+A *guard path* shows by its existence that a task or item is done. It is saved as half made before
+the change in the same way, and later runs do not trust that path until the task has made it.
 
 The later run may be one of another playbook with the same task: see ``other_playbooks.py``.
 """
@@ -28,8 +29,10 @@ import asyncio
 import secrets
 import time
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Reason
 from preflight.events import (
@@ -46,7 +49,7 @@ from preflight.run.state.digests import Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
 from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
 from preflight.run.state.other_playbooks import OtherPlaybooks, OtherState
-from preflight.run.state.progress import TargetProgress
+from preflight.run.state.progress import Backlog, TargetProgress
 from preflight.run.state.removed_tasks import removal_warnings
 from preflight.run.state.triggers import Handlers
 
@@ -135,17 +138,47 @@ class StateRecorder:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
             return {}
-        elsewhere: dict[str, PartialApply] = {}
-        for other in self._other_states(target):
-            elsewhere |= other.half_applied(self._is_alive)
         progress = self._progress[target]
-        progress.inherited = {
+        progress.inherited = {}
+        for other in self._other_states(target):
+            self._inherit(progress, other.half_applied(self._is_alive).items())
+        progress.stored_elsewhere = set(progress.inherited)
+        self._inherit(progress, state.half_applied())
+        return {
             key: partial
-            for key, partial in (*elsewhere.items(), *state.half_applied())
-            if partial.creates == self._guard_paths.get(key) and not self._is_alive(partial.owner)
+            for key in progress.inherited
+            if (partial := self._half_made(key, progress)) is not None
         }
-        progress.stored_elsewhere = elsewhere.keys() & progress.inherited.keys()
-        return dict(progress.inherited)
+
+    def _inherit(self, progress: TargetProgress, marks: Iterable[tuple[str, PartialApply]]) -> None:
+        """Take note of the half-made paths in one state file. A task's last mark there counts."""
+        usable = {
+            key: partial
+            for key, partial in marks
+            if key in self._guard_paths
+            and not self._is_alive(partial.owner)
+            and (partial.incomplete_paths is not None or partial.creates == self._guard_paths[key])
+        }
+        for key, partial in usable.items():
+            progress.inherited.setdefault(key, []).append(partial)
+            progress.half_made.setdefault(key, Backlog()).earlier += partial.incomplete_paths or ()
+
+    async def due_items(self, target: str, handler: str) -> list[str]:
+        """Return the digests of a handler's due items, unless all of it is due."""
+        progress = self._progress[target]
+        if handler in progress.due or handler not in progress.due_items:
+            return []
+        return progress.due_items[handler].remaining()
+
+    async def before_check(
+        self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
+    ) -> None:
+        """Learn which items and guard paths the indexes in the task's events stand for."""
+        progress = self._progress[target]
+        if items:
+            progress.due_items.setdefault(task, Backlog()).current.update(items)
+        if paths:
+            progress.half_made.setdefault(task, Backlog()).current.update(paths)
 
     async def lost_commands(self, target: str) -> dict[str, list[str]]:
         """Return the operation ids of the commands that may still be running, by task."""
@@ -162,7 +195,7 @@ class StateRecorder:
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
         if paths:
-            progress.mark_incomplete(task, paths)
+            progress.half_made.setdefault(task, Backlog()).added.update(paths)
         handlers = {
             handler
             for handler in self._handlers.by_cause.get(task, ())
@@ -222,14 +255,26 @@ class StateRecorder:
         progress = self._progress[event.target]
         if event.status in ("ok", "skipped"):
             progress.changing_items.get(event.task, {}).pop(event.index, None)
-        is_complete = event.status in ("ok", "changed") or event.never_started
-        if event.task in self._guard_paths and is_complete:
-            progress.mark_complete(event.task, event.index)
-            if event.task in progress.in_progress:
-                self._save(event.target)  # at once, or a kill would repeat the item
+        if (due := progress.due_items.get(event.task)) is not None:
+            if event.status in ("ok", "changed", "ignored"):
+                due.finish(event.index)
+            elif event.reason == Reason.WHEN_FALSE and event.index in due.current:
+                due.added[event.index] = due.current[event.index]
+        if _settle_path(event, event.index, progress) and event.task in progress.in_progress:
+            self._save(event.target)  # at once, or a kill would repeat the item
 
     def _finish_task(self, event: TaskFinished) -> None:
         progress = self._progress[event.target]
+        if event.task in self._guard_paths and self._tasks[event.task].for_each is None:
+            _settle_path(event, 0, progress)
+        has_failed = event.status in ("failed", "cancelled")
+        if not has_failed and event.task in progress.half_made:
+            progress.half_made[event.task].added.clear()  # those left did not start
+        is_settled = event.status != "skipped" and not has_failed
+        partial = self._half_made(event.task, progress, is_settled=is_settled)
+        if (due := progress.due_items.get(event.task)) is not None:
+            # Of equal items, one is enough. Otherwise the others would make it run for ever.
+            due.added = {index: item for index, item in due.added.items() if item not in due.done}
         if event.status != "skipped":
             progress.results[event.task] = TaskState(
                 name=event.name,
@@ -239,7 +284,7 @@ class StateRecorder:
                 run_id=event.run_id,
                 given=event.given,
                 basis=event.basis,
-                partial=self._partial_apply(event, progress),
+                partial=partial,
                 lost_commands=event.lost_commands,
             )
             self._unsaved[event.target] = None
@@ -249,29 +294,38 @@ class StateRecorder:
             if (handler == event.task and event.status in ("ok", "changed"))
             or (cause == event.task and cause not in progress.maybe_changed)
         }
-        if obsolete or event.task in progress.in_progress:
-            progress.in_progress.discard(event.task)
+        if obsolete or event.task in progress.in_progress or (due is not None and due.done):
+            if event.status != "skipped" or partial is None:  # else no result holds its paths
+                progress.in_progress.discard(event.task)
             progress.triggers -= obsolete
             self._save(event.target)  # at once, or a kill would run a task without cause
         elif self._timer is None and not self._read_only:
             self._timer = asyncio.get_running_loop().call_later(0, self._save_next)
 
-    def _partial_apply(self, event: TaskFinished, progress: TargetProgress) -> PartialApply | None:
-        if event.task not in self._guard_paths or event.status not in ("failed", "cancelled"):
+    def _half_made(
+        self, task: str, progress: TargetProgress, *, is_settled: bool = False
+    ) -> PartialApply | None:
+        """Return the paths of a task that cannot be trusted, if there are any.
+
+        The mark of an earlier release that names no paths holds until the task begins a change or
+        ``is_settled`` without one.
+        """
+        if not is_settled and task not in progress.applying:
+            for partial in reversed(progress.inherited.get(task, ())):
+                if partial.incomplete_paths is None:
+                    return replace(partial, owner="")
+        if task not in progress.half_made:
             return None
-        if event.never_started:
-            return None
-        if event.task not in progress.applying:  # nothing ran, so an earlier failure still counts
-            return progress.inherited.get(event.task)
-        return self._snapshot(event.task, progress)
+        partial = self._snapshot(task, progress)
+        return partial if partial.incomplete_paths else None
 
     def _snapshot(self, task: str, progress: TargetProgress, owner: str = "") -> PartialApply:
-        finished = list(progress.finished_items.get(task, ()))
+        paths = progress.half_made.get(task, Backlog())
         return PartialApply(
             creates=self._guard_paths[task],
-            finished_items=finished,
+            finished_items=list(paths.done_indexes),
             owner=owner,
-            incomplete_paths=progress.incomplete_paths(task),
+            incomplete_paths=paths.remaining(),
         )
 
     def _is_alive(self, owner: str) -> bool:
@@ -357,13 +411,17 @@ class StateRecorder:
             self._handlers.trigger(handler, cause, owner, progress.items(handler, cause))
             for handler, cause in progress.triggers.copy()
         }
+        for handler, backlog in progress.due_items.copy().items():
+            if remaining := backlog.remaining():
+                cause = self._tasks[handler].on_change[0]
+                triggers.add(self._handlers.trigger(handler, cause, owner, due_items=remaining))
         # Another run's mark stays until this run has inherited it and recorded a result.
         in_progress = {
             key: partial
             for key, partial in stored.in_progress.items()
             if key in self._guard_paths
             and partial.owner != self._owner
-            and not (key in progress.results and progress.inherited.get(key) == partial)
+            and not (key in progress.results and partial in progress.inherited.get(key, ()))
         }
         for key in progress.in_progress.copy():
             in_progress[key] = self._snapshot(key, progress, owner)
@@ -373,10 +431,8 @@ class StateRecorder:
             target=stored.target,
             playbook=self._playbook,
             tasks=tasks | progress.results,
-            due=sorted({trigger.handler for trigger in triggers}),
-            triggers=sorted(triggers),
             in_progress=in_progress,
-        )
+        ).with_triggers(triggers)
 
     def _foreign_triggers(self, state: PlaybookState) -> tuple[set[Trigger], list[str]]:
         """Return the triggers of other runs, and a warning for each one whose handler is gone.
@@ -398,3 +454,16 @@ class StateRecorder:
                     "in the playbook: run it manually if it is still needed"
                 )
         return triggers, warnings
+
+
+def _settle_path(event: TaskFinished | ItemFinished, index: int, progress: TargetProgress) -> bool:
+    """Trust the guard path of an item again if its result allows that. Return whether it does."""
+    if (paths := progress.half_made.get(event.task)) is None:
+        return False
+    if event.never_started:
+        paths.added.pop(index, None)
+    elif event.status in ("ok", "changed") or (event.status == "ignored" and index in paths.added):
+        paths.finish(index)
+    else:
+        return False
+    return True

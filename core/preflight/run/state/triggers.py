@@ -13,6 +13,15 @@ from preflight.run.state.files import StatePaths, read_state, read_target_name
 from preflight.run.state.model import PlaybookState, Trigger
 
 
+def keeps_due_items(task: TaskSpec) -> bool:
+    """Return whether the loop items that ``when`` skips stay due.
+
+    A handler that reads the result of a cause is taken to skip the items that it did not affect.
+    """
+    is_looped_handler = bool(task.on_change) and task.for_each is not None
+    return is_looped_handler and task.reads.keys().isdisjoint(task.on_change)
+
+
 class Handlers:
     def __init__(self, tasks: Sequence[TaskSpec], digests: Digests) -> None:
         self._tasks = {task.key: task for task in tasks if task.on_change}
@@ -30,7 +39,12 @@ class Handlers:
                 self.by_cause.setdefault(cause, []).append(task.key)
 
     def trigger(
-        self, handler: str, cause: str, owner: str = "", items: Collection[str] = ()
+        self,
+        handler: str,
+        cause: str,
+        owner: str = "",
+        items: Collection[str] = (),
+        due_items: Sequence[str] = (),
     ) -> Trigger:
         """Build a trigger with enough detail to find its handler after a rename."""
         task = self._tasks[handler]
@@ -41,6 +55,7 @@ class Handlers:
             cause=cause,
             owner=owner,
             items=tuple(sorted(set(items))) if cause in task.reads else (),
+            due_items=tuple(due_items) if keeps_due_items(task) else (),
         )
 
     def includes(self, key: str) -> bool:
@@ -49,7 +64,10 @@ class Handlers:
     def released(self, trigger: Trigger, state: PlaybookState) -> list[Trigger]:
         """Return a stored trigger without its owner, for each handler that :meth:`find` finds."""
         handlers = self.find(trigger, state)
-        return [self.trigger(key, trigger.cause, items=trigger.items) for key in handlers]
+        return [
+            self.trigger(key, trigger.cause, items=trigger.items, due_items=trigger.due_items)
+            for key in handlers
+        ]
 
     def find(self, trigger: Trigger, state: PlaybookState) -> list[str]:
         """Return the current keys of a stored trigger's handler, or none if it is gone.

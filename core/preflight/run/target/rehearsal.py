@@ -73,6 +73,8 @@ async def rehearse(
             fingerprint = approved[index]
             was_checked = fingerprint is not None and not fingerprint.unchecked
             is_triggered = not target_review.pending.would_change.isdisjoint(spec.on_change)
+            if spec.on_change and not is_triggered:
+                await task_run.limit_to_due_items()
             status = await task_run.run(
                 is_triggered=not spec.on_change or is_triggered or was_checked
             )

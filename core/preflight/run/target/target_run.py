@@ -368,7 +368,8 @@ class TargetRun:
                 target_review=target_review,
             )
             status = self._skip_if_blocked(task_run, spec)
-            if status is None and self._outcomes.is_untriggered(spec):
+            is_untriggered = status is None and self._outcomes.is_untriggered(spec)
+            if is_untriggered and not await task_run.limit_to_due_items():
                 status = await task_run.run(is_triggered=False)
             if spec.barrier:
                 prefetcher.invalidate()

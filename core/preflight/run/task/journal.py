@@ -5,20 +5,26 @@ The journal passes this to the state before the change, and to the task's events
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import posixpath
+import re
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 
 from msgspec.structs import replace
 
 from preflight.errors import NotStartedError, PreflightError, Reason
+from preflight.interfaces.effects import GuardPath
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.run.context import TargetContext
-from preflight.run.inputs.state_digests import content_digests
+from preflight.run.inputs.state_digests import content_digests, item_digests
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.state.model import PartialApply
 from preflight.run.state.recorder import INTERRUPTED
+from preflight.run.state.triggers import keeps_due_items
 from preflight.run.task.task_report import TaskReport
+
+_ABSOLUTE = re.compile(r"[/\\~]|[A-Za-z]:")
 
 
 class TaskJournal:
@@ -35,6 +41,7 @@ class TaskJournal:
         self._inputs = inputs
         self._report = report
         self._earlier = earlier
+        self._half_made = frozenset(earlier.incomplete_paths or () if earlier else ())
         self._needed_changes: dict[int, int] = {}  # a hash of each queued item's changes
         self._failed_items: list[int] = []
 
@@ -42,11 +49,9 @@ class TaskJournal:
         """Return whether an earlier run may have left an item incomplete."""
         if self._earlier is None:
             return False
-        if not self._inputs.items.is_loop:
-            return True
         if self._earlier.incomplete_paths is None:
             return index not in self._earlier.finished_items
-        return self._path_digest(index) in self._earlier.incomplete_paths
+        return self._path_digest(index) in self._half_made
 
     async def record_basis(self, *, with_sources: bool) -> None:
         """Give the task's result its basis. A task that does not run reads no sources."""
@@ -59,6 +64,19 @@ class TaskJournal:
         digests = self._context.digests
         if digests is not None and not self._context.dry_run:
             self._report.param_digests = await content_digests(self._inputs, digests)
+
+    async def begin_check(self) -> None:
+        """Tell the state which unfinished work the results of the items may settle or add."""
+        context, inputs, spec = self._context, self._inputs, self._inputs.spec
+        if context.state is None or context.digests is None or context.dry_run:
+            return
+        items = item_digests(inputs, context.digests) if keeps_due_items(spec) else {}
+        paths: dict[int, str] = {}
+        if self._half_made:
+            with suppress(PreflightError):  # reported when the task runs
+                paths = self._guard_paths(index for index, _ in inputs.items.runnable())
+        if items or paths:
+            await context.state.before_check(context.target.name, spec.key, items, paths)
 
     def item_queued(self, check: ItemResult) -> None:
         self._needed_changes[check.index] = hash(tuple(check.changes))
@@ -118,19 +136,31 @@ class TaskJournal:
             return {}
         return {index: digests.of_value(items.loop.values[index]) for index in to_apply}
 
-    def _guard_paths(self, to_apply: Sequence[int]) -> dict[int, str]:
-        """Return the digests of the guard paths of a loop's queued items."""
-        inputs = self._inputs
-        if not inputs.items.is_loop or inputs.effects(inputs.spec.params).guard_path is None:
+    def _guard_paths(self, indexes: Iterable[int]) -> dict[int, str]:
+        """Return the digests of the guard paths of some items, if the task has such paths."""
+        if self._inputs.effects(self._inputs.spec.params).guard_path is None:
             return {}
-        return {index: self._path_digest(index) for index in to_apply}
+        return {index: self._path_digest(index) for index in indexes}
 
     def _path_digest(self, index: int) -> str:
-        """Identify an item by its guard path, which survives edits of the list."""
-        if (digests := self._context.digests) is None:
+        """Identify an item by its rendered guard path, which survives edits of the task."""
+        try:
+            guard = self._inputs.effects(self._inputs.items.args(index)).guard_path
+        except PreflightError:  # reported when the item runs
             return ""
-        guard = self._inputs.effects(self._inputs.items.args(index)).guard_path
-        return digests.of_value(list(guard or ()))
+        if guard is None or (digests := self._context.digests) is None:
+            return ""
+        if (of_earlier_release := digests.of_value(list(guard))) in self._half_made:
+            return of_earlier_release
+        return digests.of_value(list(_joined(guard)))
+
+
+def _joined(guard: GuardPath) -> GuardPath:
+    """Join the guard's folder to its path, so that the folder counts only if it matters."""
+    path, folder = guard.path, guard.start_folder or guard.destination or ""
+    if not isinstance(path, str) or not isinstance(folder, str):
+        return guard
+    return GuardPath(path if _ABSOLUTE.match(path) else posixpath.join(folder, path), None, None)
 
 
 def _discard(*_: object) -> None:

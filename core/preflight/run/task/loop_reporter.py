@@ -60,7 +60,8 @@ class LoopReporter:
         self._report.started("check")
 
     def disabled(self, index: int) -> None:
-        self._finish_item(index, "skipped", reason=Reason.WHEN_FALSE)
+        reason = Reason.NOTHING_CHANGED if index in self._items.not_due else Reason.WHEN_FALSE
+        self._finish_item(index, "skipped", reason=reason)
 
     def checked(self, result: ItemResult) -> None:
         index, changes = result.index, self._visible_changes(result)

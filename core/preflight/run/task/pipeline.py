@@ -50,6 +50,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     async def run(self) -> Status:
         await self.review.bind(self.ctx)
         await self.journal.record_sources()
+        await self.journal.begin_check()
 
         self.reporter.start()
         await self.scheduler.check(self._checked)

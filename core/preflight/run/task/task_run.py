@@ -39,6 +39,7 @@ from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition, render
 from preflight.run.context import Modules, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
+from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.target_review import TargetReview
@@ -100,6 +101,16 @@ class TaskRun:
         self.report.lost_commands.update(lost_commands)
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
+
+    async def limit_to_due_items(self) -> bool:
+        """Limit a handler without a trigger to the items that are still due, if any can run."""
+        context, items = self._context, self._inputs.items
+        if context.state is None or context.digests is None or not items.is_loop:
+            return False
+        due_items = await context.state.due_items(context.target.name, self._spec.key)
+        if due := due_indexes(self._inputs, context.digests, due_items):
+            items.not_due = set(items.indexes) - due
+        return bool(due)
 
     async def run(self, *, is_triggered: bool = True) -> Status:
         """Run the task under its timeout and return its status. A handler needs a trigger."""

@@ -62,6 +62,9 @@ class Run:
         )
 
     async def begin(self, task, items=(), paths=()):
+        if task == "setup":
+            paths = dict(paths) or {0: "db"}
+            await self.recorder.before_check("pc", task, {}, paths)
         problem = await self.recorder.before_change("pc", task, dict(items), dict(paths))
         if not problem:
             self.recorder(
@@ -241,7 +244,8 @@ async def test_running_command_is_unfinished_once_its_run_is_dead(tmp_path, dura
     assert durable_writes == [True]
     assert await Run(tmp_path, alive=["owner"]).unfinished() == {}
     assert "setup" in await Run(tmp_path).unfinished()
-    assert await Run(tmp_path, [replace(SETUP, params={"creates": "other"})]).unfinished() == {}
+    edited = Run(tmp_path, [replace(SETUP, params={"creates": "other"})])
+    assert (await edited.unfinished())["setup"].incomplete_paths == ["db"]
 
 
 @pytest.mark.parametrize("earlier", ["failed", "killed"])
@@ -416,13 +420,13 @@ async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
 
 
 async def test_loop_keeps_its_progress_when_it_fails(tmp_path):
-    run = Run(tmp_path)
-    await run.begin("setup")
+    run = Run(tmp_path, [replace(SETUP, for_each=[*"abc"])])
+    await run.begin("setup", paths=enumerate("abc"))
     for index, status in enumerate(["changed", "failed", "ok"]):
         run.finish_item("setup", index, status)
     run.finish("setup", "failed")
-    partial = (await Run(tmp_path).unfinished())["setup"]
-    assert (partial.finished_items, partial.incomplete_paths) == ([0, 2], None)
+    partial = files.read_state(run.path, "pc", DIGESTS).tasks["setup"].partial
+    assert (partial.finished_items, partial.incomplete_paths) == ([0, 2], ["b"])
 
 
 async def test_another_run_does_not_clear_the_mark_of_a_running_command(tmp_path):
