@@ -152,11 +152,11 @@ class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown
     """A script that says whether a change is needed. It must end with `$true`, `$false` or
     `@{needs_change = …; message = …}`."""
     check_file: ControllerPath | None = None
-    """A check script in a file on the controller. It gets no `args`, so it can be the same file as
-    `file`."""
+    """A check script in a file on the controller. It gets no `args`, so one file can serve as both
+    scripts, and tell the two calls apart by their arguments."""
     creates: Path_ | None = None
-    """If this path exists, the script is skipped, as for [shell](shell.md). A check script
-    overrides it."""
+    """If this path exists, the script is skipped, as for [shell](shell.md). With a check
+    script, `creates` is ignored."""
     working_dir: Path_ | None = None
     """The working directory."""
     env: dict[str, Scalar] = {}

@@ -16,8 +16,8 @@ to restart.
 
 ## On Linux
 
-`if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. If
-nothing on Debian would create that file, it looks for a newer kernel in `/boot`.
+`if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. Not every
+Debian system creates that file, so there it may look for a newer kernel in `/boot` instead.
 
 If the system has no way to tell, the task is skipped with a warning. If `needs-restarting` or dnf
 reports an error, the task fails.

@@ -43,7 +43,7 @@ class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     """The publisher and app, as in `4DF9E0F8.Netflix`. `*` and `?` are wildcards. A name that
     matches nothing is not an error."""
     scope: _Scope = "both"
-    """`provisioned` keeps the app from new accounts. `both` also removes it for all users."""
+    """With `provisioned`, new accounts do not get the app. `both` also removes it for all users."""
     ensure: Literal["absent"] = "absent"
     """Apps can only be removed."""
 
