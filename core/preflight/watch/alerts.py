@@ -17,7 +17,7 @@ from preflight.events.types import timestamp
 from preflight.project.settings import parse_duration
 from preflight.project.watch import Destination, Kind, WatchConfig
 from preflight.watch.messages import Message, Notice
-from preflight.watch.observation import KINDS, Finding, Observation, summarize, task_cause
+from preflight.watch.observation import KINDS, LOGIN, Finding, Observation, summarize, task_cause
 from preflight.watch.outbox import enqueue
 from preflight.watch.problems import Problem, State, Trigger
 
@@ -45,6 +45,10 @@ class AlertState(msgspec.Struct):
     problems: dict[str, list[Problem]] = {}
     alerts: dict[str, Alert] = {}
     outbox: dict[str, list[Message]] = {}
+
+    def playbooks_with_problems(self) -> list[str]:
+        causes = {problem.cause for problems in self.problems.values() for problem in problems}
+        return sorted({cause.partition("#")[0] for cause in causes - {LOGIN}})
 
     def record(
         self,

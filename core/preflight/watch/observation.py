@@ -11,13 +11,15 @@ Everything that can be at fault is a *cause*, and has a path that stays the same
 A pass finds a cause at fault or in order, or does not examine it. In the last case it matters why.
 A cause is *hidden* if another problem was in the way: nothing is known about the player of a target
 that is offline. Otherwise it is gone: it was deleted, renamed, switched off or not selected.
+
+The causes of a playbook that is watched through its importer *follow* those of the importer.
 """
 
 from __future__ import annotations
 
 import hashlib
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Literal, TypeAlias, get_args
 
 import msgspec
@@ -68,6 +70,8 @@ class Observation:
     def __init__(self) -> None:
         self.examined: dict[str, Finding | None] = {}
         self._hidden: set[str] = set()  # each with all causes below it
+        self._with_health: set[str] = set()  # the playbooks whose health checks have run
+        self._follows: dict[str, str] = {}
 
     @property
     def is_unreachable(self) -> bool:
@@ -83,16 +87,44 @@ class Observation:
     def sighting(self, kind: Kind, cause: str) -> Sighting:
         """Return what this pass says about a problem that an earlier one found."""
         if cause not in self.examined:
-            is_hidden = self.is_unreachable or any(
-                cause == hidden or cause.startswith(f"{hidden}#") for hidden in self._hidden
-            )
-            return "hidden" if is_hidden else "gone"
+            cause = self._followed(cause)
+        if cause not in self.examined:
+            return "hidden" if self._is_hidden(cause) else "gone"
         found = self.examined[cause]
         if found is None:
             return "absent"
         if found.kind == kind:
             return "present"
         return "hidden" if found.kind in _NO_ANSWER else "absent"
+
+    def _is_hidden(self, cause: str) -> bool:
+        return self.is_unreachable or any(
+            cause == hidden or cause.startswith(f"{hidden}#") for hidden in self._hidden
+        )
+
+    def _followed(self, cause: str) -> str:
+        if cause in self._follows:
+            return self._follows[cause]
+        check, _, item = cause.rpartition("#")
+        if "#" in check and check in self._follows:
+            return f"{self._follows[check]}#{item}"
+        return cause
+
+    def follow(self, causes: Mapping[str, str]) -> None:
+        """Note that each of ``causes`` is the same as the one that it maps to."""
+        self._follows |= causes
+
+    def has_settled(self, playbook: str, causes: Collection[str]) -> bool:
+        """Return whether a playbook was checked to its end, and none of ``causes`` is hidden."""
+        if self._is_hidden(playbook):
+            return False
+        for cause in causes:
+            if cause in self.examined:
+                continue
+            is_task = cause.startswith(task_cause(playbook, ""))
+            if is_task or playbook not in self._with_health or self._is_hidden(cause):
+                return False
+        return True
 
     def passed(self, cause: str) -> None:
         """Note that a cause is in order, unless this pass has already found it at fault."""
@@ -137,16 +169,14 @@ class Observation:
             self.gave_up(playbook, event.reason)
             return
         outcomes = {check.key: check for check in event.checks}
-        namesakes = Counter(spec.name for spec in specs)
+        self._with_health.add(playbook)
+        causes = health_causes(playbook, specs)
         has_failure = event.verdict in ("unhealthy", "unknown")
         for spec in specs:
-            # The keys of checks that share a name follow their order, so those are known by their
-            # params. A check passes under both paths, in case it gains or loses a namesake.
-            digest = hashlib.sha256(canonical_json([spec.name, spec.params])).hexdigest()[:12]
-            by_key, by_params = f"{playbook}#{spec.key}", f"{playbook}#@{digest}"
-            cause = by_params if namesakes[spec.name] > 1 else by_key
+            paths = causes[spec.key]
+            cause = paths[0]
             if (check := outcomes.get(spec.key)) is not None:
-                self._add_check(check, cause, [by_key, by_params])
+                self._add_check(check, cause, paths)
             elif spec.depends_on and has_failure:  # it may have needed the one that failed
                 self._hidden.add(cause)
 
@@ -169,6 +199,21 @@ class Observation:
 
 def task_cause(playbook: str, key: str) -> str:
     return f"{playbook}#task:{key}"
+
+
+def health_causes(playbook: str, specs: Sequence[TaskSpec]) -> dict[str, tuple[str, str]]:
+    """Return the two paths of each health check, by key. It fails under the first.
+
+    The keys of checks that share a name follow their order, so those are known by their params. A
+    check passes under both paths, in case it gains or loses a namesake.
+    """
+    namesakes = Counter(spec.name for spec in specs)
+    causes: dict[str, tuple[str, str]] = {}
+    for spec in specs:
+        digest = hashlib.sha256(canonical_json([spec.name, spec.params])).hexdigest()[:12]
+        by_key, by_params = f"{playbook}#{spec.key}", f"{playbook}#@{digest}"
+        causes[spec.key] = (by_params, by_key) if namesakes[spec.name] > 1 else (by_key, by_params)
+    return causes
 
 
 def _one_line(text: str, limit: int) -> str:

@@ -1,6 +1,7 @@
 """One pass over the targets. It finds what is wrong with them, and changes none.
 
-1. Each playbook runs as an ordinary check with health, on the targets that it is meant for.
+1. Each playbook runs as an ordinary check with health, on the targets that it is meant for. An
+   import is left out where its importer has just examined all of it (``imports.py``).
 2. The targets that no playbook has reached get a plain login.
 3. What was seen of a target is discarded if an apply has worked on it meanwhile, since a machine
    in the middle of a change may look broken. The pass also withdraws from it at once.
@@ -41,6 +42,7 @@ from preflight.secrets.vault import Vault
 from preflight.status.playbooks import always_pending, meant_playbooks
 from preflight.status.targets import fleet_status
 from preflight.watch.applies import Applies
+from preflight.watch.imports import Watched
 from preflight.watch.observation import LOGIN, Observation
 
 _POLL_S = 0.25
@@ -67,6 +69,7 @@ class Survey:
         self._timeout_s = timeout_s
         self._applies = Applies(project.folder)
         self._cancel: Callable[[], object] = lambda: None
+        self._checked: defaultdict[str, list[Watched]] = defaultdict(list)  # by target
         self.is_stopped = False
         self.without_playbook: set[str] = set()
         self.observations: defaultdict[str, Observation] = defaultdict(Observation)
@@ -78,17 +81,40 @@ class Survey:
         self.is_stopped = True
         self._cancel()
 
-    async def run(self, hosts: Sequence[Host], playbooks: Sequence[str]) -> None:
-        """Check ``playbooks``, by default those that are meant for each of ``hosts``."""
+    async def run(
+        self, hosts: Sequence[Host], playbooks: Sequence[str], with_problems: Sequence[str]
+    ) -> None:
+        """Check ``playbooks``, by default those that are meant for each of ``hosts``.
+
+        ``with_problems`` are the playbooks in which earlier passes have found something.
+        """
         folder = self._project.folder
         statuses = fleet_status(folder, hosts, list_runs(folder))
         self.without_playbook = {host.name for host in hosts}
-        for name, loaded, targets in meant_playbooks(
-            self._project, statuses, self._plugins, playbooks
-        ):
+        histories = {status.host.name: status.history for status in statuses}
+        meant = meant_playbooks(self._project, statuses, self._plugins, playbooks)
+        meant.sort(key=lambda each: _file_count(each[1]), reverse=True)  # importers first
+        for name, loaded, targets in meant:
             self.without_playbook.difference_update(targets)
-            if available := self._available(targets):
+            available = self._available(targets)
+            if isinstance(loaded, Prepared):
+                watched = Watched(name, loaded)
+                available = {
+                    target
+                    for target in available
+                    if not self._is_settled(watched, target)
+                    or watched.needs_own_run(target, histories[target])
+                }
+                for target in available:
+                    self._checked[target].append(watched)
+            if available:
                 await self._try_playbook(name, loaded, available)
+
+        if with_problems:
+            known = meant_playbooks(self._project, statuses, self._plugins, with_problems)
+            for name, loaded, targets in known:
+                if isinstance(loaded, Prepared):
+                    self._follow_importers(Watched(name, loaded), targets)
 
         uncontacted = [host for host in hosts if LOGIN not in self.observations[host.name].examined]
         available = self._available([host.name for host in uncontacted])
@@ -100,6 +126,24 @@ class Survey:
         self.skipped |= {host.name: "busy" for host in hosts if host.name in self._applies.busy}
         for target in self.skipped:
             self.observations.pop(target, None)
+
+    def _is_settled(self, playbook: Watched, target: str) -> bool:
+        """Return whether the check of an importer has found all that the playbook's own would."""
+        observation = self.observations[target]
+        for importer in self._checked[target]:
+            causes = playbook.causes_in(importer, target)
+            if causes is not None and observation.has_settled(importer.name, causes.values()):
+                return True
+        return False
+
+    def _follow_importers(self, playbook: Watched, targets: Collection[str]) -> None:
+        """Where a playbook was not checked itself, let an importer speak for its problems."""
+        for target in targets:
+            checked = self._checked[target]
+            if any(each.name == playbook.name for each in checked):
+                continue
+            for importer in checked:
+                self.observations[target].follow(playbook.causes_in(importer, target) or {})
 
     def _available(self, targets: Collection[str]) -> set[str]:
         """Return the targets that may be contacted. A second refused login could lock one out."""
@@ -197,6 +241,10 @@ class Survey:
                 raise
         finally:
             last_seen.save()
+
+
+def _file_count(loaded: Prepared | Problem) -> int:
+    return len(loaded.playbook.files) if isinstance(loaded, Prepared) else 1
 
 
 class _PlaybookCheck:

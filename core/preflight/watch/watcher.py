@@ -222,7 +222,7 @@ class Watcher:
         self._survey = survey = Survey(
             project, setup.vault, request.plugins, request.settings, request.timeout_s
         )
-        await survey.run(opened, names)
+        await survey.run(opened, names, self._state.playbooks_with_problems())
         self._survey = None
         self._remove_old_passes(survey.run_ids)
         if survey.is_stopped:

@@ -118,6 +118,63 @@ def test_a_check_that_did_not_run_has_not_recovered(site, server, change):
     assert ("recovered" in text) == (drift == "recovery")
 
 
+def import_players(site, *, before=(), **keys):
+    """Let site.yml import players.yml, which has also been run alone."""
+    check = sh("echo >> count-{{ target.name }}; test ! -e {{ flag }}-{{ target.name }}")
+    health = [{"name": "Player", **check, "for_each": ["left"]}]
+    players = {"targets": ["all"], "vars": {"flag": "dark"}, "tasks": [MOTD], "health": health}
+    site.write("players.yml", json.dumps(players))
+    site.write("base.yml", json.dumps({"tasks": before, "health": [{**PLAYER, **sh("true")}]}))
+    site.write("site.yml", json.dumps({"import": ["base.yml", "players.yml"], **keys}))
+    site.run("check", "players.yml")
+
+
+@pytest.mark.parametrize("first", [[], ["players.yml"]])
+def test_an_import_is_watched_through_its_importer(site, server, first):
+    import_players(site)
+    site.write("dark-a", "")
+    site.write("motd-b", "defaced")
+    site.run("watch", *first, code=1)
+    site.run("watch", *first, code=1)
+    if not first:
+        site.run("watch", "site.yml", code=1)
+        site.run("watch", code=1)
+    (site.folder / "dark-a").unlink()
+    site.write("motd-b", "hello")
+    site.write("count-a", "")
+    site.run("watch", "site.yml")
+    site.run("watch")
+    assert [set(message) for message in server.alerts()] == [
+        {(event, "a", "unhealthy"), (event, "b", "drift")} for event in ("alert", "recovery")
+    ]
+    assert (site.folder / "count-a").read_text() == "\n\n"
+
+
+def test_a_pass_replaces_the_verdict_on_a_renamed_check_of_an_import(site):
+    import_players(site)
+    site.write("dark-a", "")
+    site.run("watch", "players.yml", code=1)
+    (site.folder / "dark-a").unlink()
+    site.write("players.yml", (site.folder / "players.yml").read_text().replace("Player", "Film"))
+    site.run("watch")
+    assert "2 in order" in site.run("status")
+
+
+def test_an_import_with_other_variables_is_also_watched_alone(site):
+    import_players(site, vars={"flag": "other"})
+    site.write("dark-a", "")
+    assert statuses(site, code=1) == {"a": "unhealthy", "b": "ok"}
+
+
+def test_a_failing_importer_never_hides_the_problems_of_its_import(site, server):
+    configure(site, server, alert_after=1)
+    import_players(site, before=[{"assert": {"that": "target.name == 'nobody'"}}])
+    site.write("dark-a", "")
+    site.write("motd-b", "defaced")
+    site.run("watch", code=1)
+    assert {*server.alerts()[0]} >= {("alert", "a", "unhealthy"), ("alert", "b", "drift")}
+
+
 def lit(screen):
     return sh(f"test ! -e dark-{screen}-{{{{ target.name }}}}")
 
