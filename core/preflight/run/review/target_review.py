@@ -120,12 +120,21 @@ def _prepares_for(task: EarlierTask, later: Effects) -> bool:
 
 
 def _names_path(command: Mapping[str, object], start_folder: str, path: str) -> bool:
-    """Return whether a param has ``path`` or one below it, in full or from ``start_folder``."""
-    spellings = [normal_path(path, windows=True)]  # which ignores case and the kind of slash
+    """Return whether the params have ``path``, or its folder and its name apart, as with ``cd``."""
+    text = re.sub(r"[\\/]+", "/", "\n".join(texts_in(command))).lower()
+    path = normal_path(path, windows=True)  # which ignores case and the kind of slash
+    if _has_path(text, path, start_folder):
+        return True
+    folder, name = posixpath.split(path)
+    return _has_path(text, folder, start_folder) and _has_path(text, name, "")
+
+
+def _has_path(text: str, path: str, start_folder: str) -> bool:
+    """Return whether ``text`` has ``path`` or one below it, in full or from ``start_folder``."""
+    spellings = [path]
     if start_folder:
         start = normal_path(start_folder, windows=True)
-        spellings.append(posixpath.relpath(f"/{spellings[0]}", f"/{start}"))
-    text = re.sub(r"[\\/]+", "/", "\n".join(texts_in(command))).lower()
+        spellings.append(posixpath.relpath(f"/{path}", f"/{start}"))
     patterns = (rf"(?<![\w./-])(\./)?{re.escape(name)}(?![\w.-])" for name in spellings)
     return any(re.search(pattern, text) for pattern in patterns)
 
