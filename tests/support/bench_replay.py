@@ -22,9 +22,11 @@ _END = re.compile(rb"\x1e\w+ (?:C|W .*|E (\d+).*)\n")
 
 
 def record(file, *args):
+    from preflight.targets.posix import lease
     from preflight.targets.ssh.connection import Channel
     from preflight_tui.command.main import run
 
+    lease.LEASE_S = 24 * 3600.0  # the recorded deadlines must outlast the benchmark
     sent, write = {}, Channel.write
 
     def record_write(channel, data):
