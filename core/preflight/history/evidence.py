@@ -19,7 +19,6 @@ from __future__ import annotations
 
 import re
 import zlib
-from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
@@ -214,10 +213,10 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         attempt = self.attempts.get(run.playbook)
         if attempt is not None and attempt.run_id == run.run_id:
             self.attempts[run.playbook] = replace(attempt, status=event.status)
-        counts: Counter[str] = Counter()
+        counts: dict[str, int] = {}
         for identity, entry in reversed(list(self.evidence.items())):
             if entry.playbook == run.playbook:
-                counts[entry.key] += 1
+                counts[entry.key] = counts.get(entry.key, 0) + 1
                 is_removed = event.status == "ok" and bool(run.keys) and entry.key not in run.keys
                 if is_removed or counts[entry.key] > _MAX_BASES:
                     del self.evidence[identity]

@@ -47,17 +47,18 @@ from preflight.system.paths import ensure_private_directory
 _MAX_RESULTS = 10
 _MAX_MESSAGE_CHARS = 200
 _NO_VERDICT_YET = "no health check has finished yet"
+_ABOUT_HEALTH = (Reason.UNHEALTHY, Reason.HEALTH_UNKNOWN)
 _NO_LEDGER = msgspec.Raw(b"{}")
-# The starts of the lines that matter, each with a text that such a line must contain.
-_RELEVANT = (
-    (b'{"type":"task_finished"', b""),
-    (b'{"type":"task_started"', b'"phase":"apply"'),
-    (b'{"type":"item_finished"', b"restart"),
-    (b'{"type":"health_checked"', b""),
-    (b'{"type":"target_started"', b'"health":[{'),
-    (b'{"type":"target_finished"', b""),
-    (b'{"type":"run_started"', b""),
-)
+# The first fields of the lines that matter, each with a text that such a line must contain.
+_RELEVANT = {
+    b'{"type":"task_finished"': b"",
+    b'{"type":"task_started"': b'"phase":"apply"',
+    b'{"type":"item_finished"': b"restart",
+    b'{"type":"health_checked"': b"",
+    b'{"type":"target_started"': b'"health":[{',
+    b'{"type":"target_finished"': b"",
+    b'{"type":"run_started"': b"",
+}
 
 
 class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -205,7 +206,8 @@ class _Reader:
     def __iter__(self) -> Iterator[tuple[_Reader, Event]]:
         with suppress(OSError):
             for line in self.record.new_lines():
-                if not any(line.startswith(start) and text in line for start, text in _RELEVANT):
+                text = _RELEVANT.get(line[: line.find(b",")])
+                if text is None or line.find(text) < 0:
                     continue
                 event = decode(line)
                 if self.started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
@@ -251,61 +253,46 @@ class _Summary:
 
     def add(self, reader: _Reader, event: Event) -> None:
         run = reader.run
-        if isinstance(event, TaskStarted | TaskFinished) and event.basis and run.plugin_digests:
+        if run.plugin_digests and isinstance(event, TaskStarted | TaskFinished) and event.basis:
             digest = run.plugin_digests.get(event.module, "")
             event = replace(event, basis=with_plugin(event.basis, digest))
-        if isinstance(event, TargetFinished) and event.status != "cancelled":
+        # A run of the health checks alone is neither a result nor evidence.
+        examines_tasks = not reader.started.health_only
+        if isinstance(event, TaskFinished) and examines_tasks:
+            self._finish_task(run, event)
+        elif isinstance(event, TargetFinished):
             self._end_health(run, event)
-        if isinstance(event, HealthChecked):
-            self._set_health(run, event)
-        elif isinstance(event, TargetStarted):
-            self._begin_health(run, event)
-        elif reader.started.health_only:
-            pass  # it examined no task, so it is neither a result nor evidence
-        elif isinstance(event, RunStarted):
-            checksum = keys_checksum(run.keys) if event.format >= 3 else None
-            result = Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
-            for target in event.targets:
-                self._ledger(target).begin_run(run, event.ts, checksum)
-                self._set_result(target, run, result)
-                history = self._targets[target]
-                if not event.has_health:
-                    history.health.pop(run.playbook, None)
-                if run.mode == "apply" and reader.groups:
-                    groups = reader.groups.union(history.applied_with.get(run.playbook, ()))
-                    history.applied_with[run.playbook] = sorted(groups)
-        elif isinstance(event, TaskStarted) and event.phase == "apply":
+            if examines_tasks:
+                self._finish_target(run, event)
+        elif isinstance(event, TaskStarted) and event.phase == "apply" and examines_tasks:
             self._ledger(event.target).begin_change(run, event)
             self._withdraw_healthy(run, event)
         elif isinstance(event, ItemFinished) and event.needs_restart:
             self._loops_to_restart.add((run.run_id, event.target, event.task))
-        elif isinstance(event, TaskFinished):
-            self._ledger(event.target).finish_task(run, event)
-            self._finish_task(run, event)
-        elif isinstance(event, TargetFinished):
-            is_about_health = event.reason in (Reason.UNHEALTHY, Reason.HEALTH_UNKNOWN)
-            tasks_ended = replace(event, status="ok") if is_about_health else event
-            self._ledger(event.target).finish_target(run, tasks_ended)
-            result = self._result(event, run)
-            message = _first_line(event.message) or result.message
-            reason = event.reason or result.reason
-            result = replace(
-                result, at=event.ts, status=event.status, message=message, reason=reason
-            )
-            self._set_result(event.target, run, None if event.status == "not_started" else result)
+        elif isinstance(event, HealthChecked):
+            self._set_health(run, event)
+        elif isinstance(event, TargetStarted):
+            self._begin_health(run, event)
+        elif isinstance(event, RunStarted) and examines_tasks:
+            self._begin_run(run, event, reader.groups)
 
     def encode_ledgers(self) -> None:
         for target, ledger in self._ledgers.items():
             history = self._targets[target]
             history.raw_ledger, history.legacy_drift = msgspec.Raw(msgspec.json.encode(ledger)), {}
 
+    def _history(self, target: str) -> TargetHistory:
+        if target not in self._targets:
+            self._targets[target] = TargetHistory()
+        return self._targets[target]
+
     def _ledger(self, target: str) -> Ledger:
         if target not in self._ledgers:
-            self._ledgers[target] = self._targets.setdefault(target, TargetHistory()).read_ledger()
+            self._ledgers[target] = self._history(target).read_ledger()
         return self._ledgers[target]
 
     def _set_health(self, run: Run, event: HealthChecked) -> None:
-        history = self._targets.setdefault(event.target, TargetHistory())
+        history = self._history(event.target)
         health = history.health
         if event.partial and event.verdict in ("healthy", None):
             return  # the checks that were left out may still fail
@@ -321,14 +308,16 @@ class _Summary:
 
     def _begin_health(self, run: Run, event: TargetStarted) -> None:
         """Note the run's checks. A first verdict is unknown, in case the run dies before it."""
-        history = self._targets.setdefault(event.target, TargetHistory())
+        history = self._history(event.target)
         history.started_checks[run.playbook] = [check.key for check in event.health]
         awaited = Health("unknown", _NO_VERDICT_YET, event.ts, run.run_id, run.playbook)
         history.health.setdefault(run.playbook, awaited)
 
     def _end_health(self, run: Run, event: TargetFinished) -> None:
         """Stop waiting for a first verdict, if the run has ended normally without one."""
-        health = self._targets.setdefault(event.target, TargetHistory()).health
+        if event.status == "cancelled":
+            return
+        health = self._history(event.target).health
         if run.playbook in health and health[run.playbook].reason == _NO_VERDICT_YET:
             del health[run.playbook]
 
@@ -339,15 +328,30 @@ class _Summary:
             reason = "changed since its health was last checked"
             health[run.playbook] = Health("unknown", reason, change.ts, run.run_id, run.playbook)
 
+    def _begin_run(self, run: Run, event: RunStarted, groups: set[str]) -> None:
+        checksum = keys_checksum(run.keys) if event.format >= 3 else None
+        result = Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
+        for target in event.targets:
+            self._ledger(target).begin_run(run, event.ts, checksum)
+            self._set_result(target, run, result)
+            history = self._targets[target]
+            if not event.has_health:
+                history.health.pop(run.playbook, None)
+            if run.mode == "apply" and groups:
+                earlier = history.applied_with.get(run.playbook, ())
+                history.applied_with[run.playbook] = sorted(groups.union(earlier))
+
     def _finish_task(self, run: Run, task: TaskFinished) -> None:
+        self._ledger(task.target).finish_task(run, task)
         if task.status in ("changed", "failed"):
             result = self._result(task, run)
+            changed, message = result.changed, result.message
             if task.status == "changed":
-                result = replace(result, changed=result.changed + 1)
-            elif not result.message:
-                failure = f"{task.name}: {summarize_error(task.error)}"
-                result = replace(result, message=_first_line(failure))
-            self._set_result(task.target, run, replace(result, at=task.ts))
+                changed += 1
+            elif not message:
+                message = _first_line(f"{task.name}: {summarize_error(task.error)}")
+            result = replace(result, at=task.ts, changed=changed, message=message)
+            self._set_result(task.target, run, result)
         elif task.reason in WITHHELD:
             result = self._result(task, run)
             if result.reason != Reason.NOT_AS_REVIEWED:
@@ -359,17 +363,33 @@ class _Summary:
             history.restart_at = task.ts
             history.restart_cause = (task.name or task.task) if due else ""
 
+    def _finish_target(self, run: Run, event: TargetFinished) -> None:
+        tasks_ended = replace(event, status="ok") if event.reason in _ABOUT_HEALTH else event
+        self._ledger(event.target).finish_target(run, tasks_ended)
+        result = self._result(event, run)
+        message = _first_line(event.message) or result.message
+        reason = event.reason or result.reason
+        result = replace(result, at=event.ts, status=event.status, message=message, reason=reason)
+        self._set_result(event.target, run, None if event.status == "not_started" else result)
+
     def _result(self, event: Event, run: Run) -> Result:
-        results = self._targets[event.target].results
-        first = Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
-        return next((result for result in results if result.run_id == run.run_id), first)
+        for result in self._targets[event.target].results:
+            if result.run_id == run.run_id:
+                return result
+        return Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")
 
     def _set_result(self, target: str, run: Run, result: Result | None) -> None:
+        """Replace or remove the run's result. The one that was set last comes first."""
         if run.is_pass:  # it would hide a failed apply within minutes
             return
-        history = self._targets[target]
-        others = [other for other in history.results if other.run_id != run.run_id]
-        history.results = [result, *others][:_MAX_RESULTS] if result else others
+        results = self._targets[target].results
+        for index, other in enumerate(results):
+            if other.run_id == run.run_id:
+                del results[index]
+                break
+        if result is not None:
+            results.insert(0, result)
+            del results[_MAX_RESULTS:]
 
 
 def _first_line(text: str) -> str:
