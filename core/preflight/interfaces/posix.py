@@ -5,11 +5,13 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 
+# The BSD form of stat has its format attached to -f here and in all other scripts. GNU and BusyBox
+# reject that, whereas with a space they would print details of the file system.
 STAT = r"""
 # Print mode:uid:gid:user:group of $1, following links. Some BusyBox builds lack stat.
 stat_of() {
   stat -L -c %a:%u:%g:%U:%G "$1" 2>/dev/null ||
-    stat -L -f %Mp%Lp:%u:%g:%Su:%Sg "$1" 2>/dev/null ||
+    stat -L -f%Mp%Lp:%u:%g:%Su:%Sg "$1" 2>/dev/null ||
     ls -Lldn "$1" 2>/dev/null | {
       read -r bits _ uid gid _ || exit 1
       mode=0
@@ -138,26 +140,34 @@ copy_acl() {
 """
 """Defines ``has_acl FILE``, and ``copy_acl FROM TO``, which fails rather than lose an ACL."""
 
-# With BusyBox alone, nothing shows whether group bits are really the mask of an ACL. If they grant
-# more than others have, the only way to keep them safely is to keep the inode. Writing it in place
-# would expose partial content, so a copy stands in for it meanwhile:
+_UNKNOWN_ACL = "acl-not-kept"
+
+# With BusyBox alone, nothing can read or copy an ACL, so the only way to keep one is to keep the
+# inode. Writing it in place would expose partial content, so a copy stands in for it meanwhile:
 #
-#   1. The old inode gets a second name, and a copy without the group's rights takes its place.
+#   1. The old inode gets a second name, and a copy without extra group rights takes its place.
 #   2. The old inode gets the new content, or after a failure the old content again.
 #   3. It is renamed back.
 #
-# Whoever has the inode open, or another link to it, would see it change, so that is refused.
-REFILL = r"""
+# Whoever has the inode open, or another link to it, would see it change, so refill refuses that.
+#
+# Group bits that grant more than others have may really be the mask of an ACL, so such a file is
+# refilled or not written. Any other mode can only hide an ACL that denies. That is too rare to stop
+# every program in use from being updated, so such a file is then replaced with a warning. The same
+# holds for all accounts but root, which alone can see everyone's open files.
+REFILL = (
+    r"""
 may_hide_acl() {
-  [ -z "$sees_acls" ] && [ $((0$1 >> 3 & ~0$1 & 7)) != 0 ] && [ -d /proc/self/fd ] &&
-    ! ls --version >/dev/null 2>&1 && ! acl_tool getfacl -cn -- "$2" >/dev/null
+  [ -z "$sees_acls" ] && [ -d /proc/self/fd ] &&
+    ! ls --version >/dev/null 2>&1 && ! acl_tool getfacl -cn -- "$1" >/dev/null
 }
+may_be_mask() { [ $((0$1 >> 3 & ~0$1 & 7)) != 0 ]; }
 is_in_use() {
-  for descriptor in /proc/[0-9]*/fd/*; do [ ! "$descriptor" -ef "$1" ] || return 0; done
-  grep -hsF -- "/${1##*/}" /proc/[0-9]*/maps | grep -q " $2 "
+  for descriptor in /proc/[0-9]*/fd/*; do [ ! "$descriptor" -ef "$inode" ] || return 0; done
+  grep -hsF -- "/${file##*/}" /proc/[0-9]*/maps | grep -q " $number "
 }
 refill() (
-  file=$1 new=$2 inode=${temporary%.tmp}1.tmp stand_in=${temporary%.tmp}2.tmp
+  file=$1 new=$2 mode=$3 inode=${temporary%.tmp}1.tmp stand_in=${temporary%.tmp}2.tmp
   refuse() {
     echo "$file: it may have an ACL, and $1; install getfacl and setfacl, or set mode" >&2
     exit 1
@@ -166,7 +176,8 @@ refill() (
   trap 'rm -f -- "$inode" "$stand_in"' EXIT
   rm -f -- "$inode" "$stand_in" && (umask 077; set -C; : >"$stand_in") || exit 1
   command -v ln >/dev/null || refuse 'ln is missing'
-  ln -- "$stand_in" "$inode" 2>/dev/null || exit 2  # no hard links, as on FAT, so no ACLs either
+  # A file system without hard links, like FAT, has no ACLs either.
+  ln -- "$stand_in" "$inode" 2>/dev/null || exit 2
   rm -f -- "$inode"
   set -f -- $(ls -lind -- "$file")
   number=$1 links=$3 old_owner=$4:$5
@@ -176,14 +187,15 @@ refill() (
   if ! error=$(LC_ALL=C ln -- "$file" "$inode" 2>&1); then
     case $error in *ross-device*) exit 2 ;; *) refuse "cannot be linked (${error##*: })" ;; esac
   fi
-  access=$(stat_of "$new") && cat <"$file" >"$stand_in" || exit 1
-  mode=${access%%:*} owner=${access#*:}
-  shared=$((0$mode >> 3 & 0$mode & 7))
+  ! is_in_use || refuse 'is in use'
+  owner=$(stat_of "$new") && cat <"$file" >"$stand_in" || exit 1
+  owner=${owner#*:} shared=$((0$mode >> 3 & 0$mode & 7))
   give "$old_owner" "$((0$mode >> 6 & 7))$shared$shared" "$stand_in"
   flush "$stand_in"
-  ! is_in_use "$file" "$number" || refuse 'is in use'
   trap '' HUP INT TERM
   mv -f -- "$stand_in" "$file" || exit 1
+  # It may have been opened during the copy. From now on, nothing can find it by its name.
+  if is_in_use; then mv -f -- "$inode" "$file"; refuse 'is in use'; fi
   flush "${file%/*}/"
   [ -w "$inode" ] || chmod u+w "$inode"
   status=0
@@ -193,15 +205,20 @@ refill() (
     flush "$inode"
   fi
   give "${owner%:*:*}" "$mode" "$inode"
-  mv -f -- "$inode" "$file" && rm -f -- "$new" || exit 1
-  exit $status
+  mv -f -- "$inode" "$file" && [ $status = 0 ] || exit 1
+  rm -f -- "$new"
 )
+keep_inode() {
+  if may_be_mask "$3"; then refill "$@"; return; fi
+  [ -O / ] && refill "$@" 2>/dev/null && return
 """
-"""Defines ``may_hide_acl MODE FILE`` and ``refill FILE NEW``, after ``STAT``, ``FLUSH``, ``ACL``.
+    + f"  [ $? = 2 ] || echo {_UNKNOWN_ACL} >&2\n  return 2\n}}\n"
+)
+"""Defines ``may_hide_acl FILE``, ``may_be_mask MODE`` and ``keep_inode FILE NEW MODE``.
 
-``refill`` gives ``FILE`` the content, owner and mode of ``NEW``, and removes that. Its status is 2
-if ``FILE`` is to be replaced as usual: it cannot have an ACL, or it is a mount point. It names its
-own files after ``$temporary``.
+They need ``STAT``, ``FLUSH`` and ``ACL``. ``keep_inode`` gives ``FILE`` the mode, and the content
+and owner of ``NEW``, which it removes. Its status is 2 if ``FILE`` is to be replaced as usual. It
+names its own files after ``$temporary``.
 """
 
 
@@ -214,8 +231,8 @@ def mode_for_other_group(mode: int) -> int:
     return (mode & 0o700) | (shared << 3) | shared
 
 
-# Gives the new file $2 the owner and group of the file $1, whose stat_of is $old, and the mode $M.
-# Without $M, it gets the old mode and ACL. Sets $mode, and $lost to the names that were not kept.
+# Gives the new file $2 the owner and group of the file $1, whose stat_of is $old, and without $M
+# its ACL. Sets $mode to $M or the old mode, for chmod, and $lost to the names that were not kept.
 #
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped, and
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
@@ -239,8 +256,7 @@ keep_access() {
       mode=$((0$mode >> 6))$shared$shared
     fi
   fi
-  if [ -n "$M" ]; then mode=$M; else copy_acl "$1" "$2" || return; fi
-  chmod "$mode" "$2"
+  if [ -n "$M" ]; then mode=$M; else copy_acl "$1" "$2"; fi
 }
 """
 )
@@ -287,10 +303,17 @@ def owner_warning(path: str, owner: str) -> str:
     return f"{problem}: set become and owner to give it back"
 
 
-def owner_warnings(path: str, stderr: bytes) -> list[str]:
-    """Return the warnings in the error output of a successful :data:`REPLACE`."""
-    _, found, rest = stderr.decode("utf-8", "replace").partition(_LOST_OWNER)
-    return [owner_warning(path, rest.partition("\n")[0])] if found else []
+def access_warnings(path: str, stderr: bytes) -> list[str]:
+    """Return the warnings in the error output of a script that has replaced files at ``path``."""
+    text = stderr.decode("utf-8", "replace")
+    warnings: list[str] = []
+    _, has_lost_owner, rest = text.partition(_LOST_OWNER)
+    if has_lost_owner:
+        warnings.append(owner_warning(path, rest.partition("\n")[0]))
+    if _UNKNOWN_ACL in text.splitlines():
+        problem = f"{path}: a replaced file has lost its ACL, if it had one"
+        warnings.append(f"{problem}: install getfacl and setfacl, or set mode")
+    return warnings
 
 
 # Capturing a tool's errors takes a full fork, which costs half as much as the tool. So sync and mv
@@ -320,18 +343,16 @@ REPLACE = (
     + f"foreign='{OWNER_ERROR}' lost="
     + r"""
 store "$temporary"
-if [ -z "$old" ]; then
-  mode=${M:-644}
-  chmod "$mode" "$temporary" || exit 92
-else
+mode=${M:-644} refilled=
+if [ -n "$old" ]; then
   keep_access "$path" "$temporary" || exit 92
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
 fi
-refilled=
-if [ -n "$old" ] && [ -z "$M" ] && may_hide_acl "$mode" "$path"; then
-  refill "$path" "$temporary"
+if [ -n "$old" ] && [ -z "$M" ] && may_hide_acl "$path"; then
+  keep_inode "$path" "$temporary" "$mode"
   case $? in 0) refilled=yes lost= ;; 2) ;; *) exit 92 ;; esac
 fi
+[ -n "$refilled" ] || chmod "$mode" "$temporary" || exit 92
 if [ -z "$refilled" ] && ! mv -f -- "$temporary" "$path" 2>/dev/null &&
   ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
   case $error in

@@ -54,7 +54,7 @@ if [ ! -e "$path" ]; then
 fi
 permissions=$(stat_of "$path") || exit 1
 echo "permissions=$permissions"
-mtime=$({ stat -L -c %Y "$path" || stat -L -f %m "$path" || date -r "$path" +%s; } 2>/dev/null)
+mtime=$({ stat -L -c %Y "$path" || stat -L -f%m "$path" || date -r "$path" +%s; } 2>/dev/null)
 [ -z "$mtime" ] || echo "mtime=$mtime"
 [ ! -d "$path" ] || { echo kind=directory; exit 0; }
 [ -f "$path" ] || { echo kind=other; exit 0; }

@@ -113,7 +113,7 @@ fi
 # just been written could change again unnoticed, so it has none.
 SIGNATURE = r"""
 signature=$({ stat -L -c '%i %s %Y %Z %.9Z' "$p" ||
-  stat -L -f '%i %z %m %c %Fc' "$p"; } 2>/dev/null)
+  stat -L -f'%i %z %m %c %Fc' "$p"; } 2>/dev/null)
 case $signature in
   '' | *.*[1-9]*) ;;
   *) ctime=${signature% *}; [ $(($(date +%s) - ${ctime##* })) -gt 2 ] || signature= ;;

@@ -35,7 +35,7 @@ stamp() {{
   elif [ -d "$2" ]; then echo {_DIRECTORY}; stat_of "$2"
   elif [ -e "$2" ]; then
     echo file; stat_of "$2"
-    stat -L -c '%s %y' "$2" 2>/dev/null || stat -L -f '%z %Fm' "$2" 2>/dev/null || cksum <"$2"
+    stat -L -c '%s %y' "$2" 2>/dev/null || stat -L -f'%z %Fm' "$2" 2>/dev/null || cksum <"$2"
   fi
   printf '\000'
 }}

@@ -45,11 +45,11 @@ trap 'rm -f -- "$copy"' EXIT
 rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
 [ -O "$copy" ] || exit 0
 old=$(stat_of "$path") M=
-if may_hide_acl "${old%%:*}" "$path"; then
+if may_be_mask "${old%%:*}" && may_hide_acl "$path"; then
   [ -n "$sets_mode" ] || exit 0  # the write keeps the inode, and with it the owner
   M=600
 fi
-cat <"$path" >"$copy" && keep_access "$path" "$copy" || exit
+cat <"$path" >"$copy" && keep_access "$path" "$copy" && chmod "$mode" "$copy" || exit
 { flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
 """
 

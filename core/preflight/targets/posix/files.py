@@ -20,7 +20,7 @@ from preflight.interfaces.posix import (
     FLUSH,
     REPLACE,
     RESOLVE,
-    owner_warnings,
+    access_warnings,
 )
 from preflight.interfaces.transfers import current_meter
 from preflight.targets.posix.lease import CLOCK
@@ -197,7 +197,7 @@ _CHECK_READ = (
 size=0
 if [ -e "$P" ]; then
   [ -f "$P" ] || die 'is not a regular file'
-  size=$(stat -L -c %s -- "$P" 2>/dev/null || stat -L -f %z -- "$P" 2>/dev/null || wc -c <"$P")
+  size=$(stat -L -c %s -- "$P" 2>/dev/null || stat -L -f%z -- "$P" 2>/dev/null || wc -c <"$P")
   size=$((size))
 fi
 [ -z "$L" ] || [ "$size" -le "$L" ] || die "has $size bytes, more than the $L that may be read"
@@ -258,7 +258,7 @@ def check_exit(code: int | None, stderr: bytes, verb: str, path: str) -> None:
         if code is None:
             reason = "the transfer was aborted"
         raise TargetError(f"can't {verb} {path!r}: {reason}")
-    current_meter().warnings += owner_warnings(path, stderr)
+    current_meter().warnings += access_warnings(path, stderr)
 
 
 def check_stream_exit(code: int | None, stderr: bytes, folder: str) -> None:

@@ -1,5 +1,6 @@
 """Replacing a file never gives anyone more access to it, whichever way it is written."""
 
+import asyncio
 import ctypes
 import mmap
 import os
@@ -11,13 +12,17 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from preflight.errors import PreflightError
+from preflight.interfaces.posix import access_warnings
 from preflight.targets.local.files import write_file
 from preflight.targets.posix.files import WRITE
 from preflight.targets.transfer import Upload
 from tests.support.acl import acl_of, set_acl
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
+from tests.support.waiting import eventually
 
 pytestmark = [needs_busybox, pytest.mark.skipif(not shutil.which("setfacl"), reason="needs acl")]
+
+needs_root = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 
 TOOLS = ("cp", "ln", "chgrp", "find", "stat", "xargs", "dd", "tar", "sha256sum", "date", "rmdir")
 REFUSED = "exit 1"
@@ -29,6 +34,8 @@ async def write_by_script(bench, path):
     result = await bench.target.exec(WRITE, stdin=b"new", env=env)
     if result.exit_code:
         raise PreflightError("target_error", result.error_text)
+    for warning in access_warnings(str(path), result.stderr):
+        bench.ctx.warn(warning)
 
 
 async def write_by_sync(bench, path):
@@ -48,6 +55,13 @@ def path(bench):
     path.write_text("old")
     path.chmod(0o640)
     return path
+
+
+@pytest.fixture
+def warnings(bench):
+    messages = []
+    bench.change_context(on_warning=messages.append)
+    return messages
 
 
 def access(path):
@@ -134,6 +148,69 @@ async def test_a_file_system_without_hard_links_has_no_acls(bench, path, monkeyp
 
 
 @WRITERS
+@needs_root
+async def test_busybox_alone_keeps_an_acl_that_only_denies(
+    bench, path, warnings, monkeypatch, write
+):
+    acl = set_acl(path, denies=True)
+    use_busybox_alone(bench, monkeypatch)
+    await write(bench, path)
+    assert (path.read_text(), access(path), warnings) == ("new", (0o644, acl), [])
+    assert os.listdir(path.parent) == [path.name]
+
+
+@WRITERS
+@pytest.mark.parametrize("obstacle", ["open", "linked", "no ln", "full disk"])
+async def test_busybox_alone_never_drops_an_acl_silently(
+    bench, path, warnings, monkeypatch, write, obstacle
+):
+    set_acl(path, denies=True)
+    is_copying_old = f"[ /proc/self/fd/0 -ef {path} ]"
+    own = {"cat": f'! {is_copying_old} && exec {BUSYBOX} cat "$@"'}
+    use_busybox_alone(bench, monkeypatch, **(own if obstacle == "full disk" else {}))
+    with ExitStack() as stack:
+        if obstacle == "open":
+            stack.enter_context(path.open())
+        elif obstacle == "linked":
+            os.link(path, bench.folder / "link")
+        elif obstacle == "no ln":
+            (bench.folder / "bin" / "ln").unlink()
+        await write(bench, path)
+    assert (path.read_text(), access(path)) == ("new", (0o644, b""))
+    (warning,) = warnings
+    assert "has lost its ACL, if it had one: install getfacl" in warning
+    assert os.listdir(path.parent) == [path.name]
+
+
+@WRITERS
+async def test_busybox_alone_notices_a_reader_that_comes_during_the_copy(
+    bench, path, monkeypatch, write
+):
+    acl = set_acl(path)
+    copied, opened = bench.folder / "copied", bench.folder / "opened"
+    os.mkfifo(opened)
+    pause = f"case $1 in *2.tmp) : >{copied}; read _ <{opened} ;; esac"
+    use_busybox_alone(bench, monkeypatch, sync=pause)
+    writing = asyncio.create_task(write(bench, path))
+    await eventually(copied.exists)
+    with path.open() as reader:
+        await asyncio.to_thread(opened.write_text, "\n")
+        with pytest.raises(PreflightError, match="is in use"):
+            await writing
+        assert (reader.read(), path.read_text(), access(path)) == ("old", "old", (0o640, acl))
+
+
+async def test_busybox_alone_keeps_the_new_content_private_until_it_has_the_acl(
+    bench, path, monkeypatch
+):
+    set_acl(path)
+    log = bench.folder / "log"
+    use_busybox_alone(bench, monkeypatch, sync=f"stat -c %a {path.parent}/.new >>{log} || :")
+    await write_by_script(bench, path)
+    assert set(log.read_text().split()) == {"600"}
+
+
+@WRITERS
 async def test_busybox_alone_replaces_an_ordinary_file_in_use(bench, path, monkeypatch, write):
     path.chmod(0o755)
     use_busybox_alone(bench, monkeypatch)
@@ -162,7 +239,7 @@ async def write_in_python(_bench, path):
     write_file(Upload(str(path), b"new"), ".new", None)
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can give a file to a foreign group")
+@needs_root
 @pytest.mark.parametrize("write", [write_by_script, write_by_sync, write_in_python])
 @pytest.mark.parametrize(("old", "new"), [(0o640, 0o600), (0o2775, 0o755), (0o604, 0o600)])
 async def test_the_rights_of_a_group_do_not_pass_to_another(
@@ -186,3 +263,11 @@ async def test_a_mode_for_a_group_waits_until_the_file_has_that_group(bench, mon
     with pytest.raises(PreflightError, match="cannot set the permissions"):
         await bench.converge("file", dest=str(path), content="secret", mode="0640", group=33)
     assert access(path) == (0o600, b"")
+
+
+async def test_a_failed_stat_is_not_answered_in_the_bsd_syntax(bench, path, monkeypatch):
+    """Elsewhere, stat -f describes the file system."""
+    killed = f'case "$*" in *-c*) exit 137 ;; esac; exec {shutil.which("stat")} "$@"'
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own={"stat": killed}))
+    await bench.converge("file", dest=str(path), content="new")
+    assert (path.read_text(), access(path)) == ("new", (0o640, b""))

@@ -37,8 +37,8 @@ from preflight.interfaces.posix import (
     REFILL,
     STAT,
     SUM,
+    access_warnings,
     mode_for_other_group,
-    owner_warnings,
 )
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.inspection import GUARDED_PARENTS, SIGNATURE
@@ -133,9 +133,8 @@ move_across() {{
 }}
 # Move $2 over $3 with the function $1, unless that could lose an ACL.
 move_keeping_acl() {{
-  if [ -z "$sees_acls" ] && [ -f "$3" ] && [ ! -L "$3" ] &&
-    may_hide_acl "$(stat -c %a "$2")" "$3"; then
-    refill "$3" "$2"
+  if [ -z "$sees_acls" ] && [ -f "$3" ] && [ ! -L "$3" ] && may_hide_acl "$3"; then
+    keep_inode "$3" "$2" "$(stat -c %a "$2")"
     case $? in 0) return ;; 2) ;; *) return 1 ;; esac
   fi
   "$@"
@@ -228,6 +227,8 @@ class PosixFolders:
         script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{_STEPS}{script}flush -f . || :)"
         result = await self._ctx.exec(PROLOGUE + script)
         expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
+        for warning in access_warnings(dest.root, result.stderr):
+            self._ctx.warn(warning)
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:
         """Rename a staged file over ``path``, which keeps its owner and labels."""
@@ -237,7 +238,7 @@ class PosixFolders:
         script = f"{PROLOGUE}{variables}\n({COMMIT}) && rmdir {quote(staging)}"
         result = await self._ctx.exec(script)
         expect(result, f"cannot write {path}", prefer=("./",))
-        for warning in owner_warnings(path, result.stderr):
+        for warning in access_warnings(path, result.stderr):
             self._ctx.warn(warning)
 
     async def signature(self, path: str, identity: str) -> str:
@@ -381,7 +382,7 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
             yield from _staged_access_commands(names[start : start + _MAX_ARGUMENTS], steps)
     for name, part in steps.moves.items():
         move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
-        if _may_have_acl_mask(steps.access.get(name, Access())):
+        if steps.access.get(name, Access()).keeps_acl:
             move = f"move_keeping_acl {move}"
         yield from in_folder(f'{move} "$staging"/{part}', name)
     for name, access in steps.access.items():
@@ -396,12 +397,6 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         yield from in_folder("remove", name)
     if not steps.keep_staging:
         yield from in_folder("rm -rf", STAGING_NAME)
-
-
-def _may_have_acl_mask(access: Access) -> bool:
-    """Return whether a file keeps group bits that grant more than others have."""
-    mode = access.mode or 0
-    return access.keeps_acl and bool((mode >> 3) & ~mode & 0o7)
 
 
 def _staged_access_commands(names: Sequence[str], steps: Commit) -> Iterator[str]:
