@@ -1,13 +1,27 @@
-"""Shell functions shared by modules and transports."""
+"""Shell functions shared by modules and transports.
+
+A work shell keeps each long paragraph that it receives, so blank lines decide what is sent only
+once. A batch of checks escapes single quotes twice, so the functions for checks use double quotes.
+"""
 
 from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable
 
+
+def compact(script: str) -> str:
+    """Return one of our scripts without the comment lines and indentation that only readers need.
+
+    It does not parse quotes, so it must not be given a user's text.
+    """
+    lines = (line.lstrip(" ") for line in script.splitlines(keepends=True))
+    return "".join(line for line in lines if not line.startswith("#"))
+
+
 # The BSD form of stat has its format attached to -f here and in all other scripts. GNU and BusyBox
 # reject that, whereas with a space they would print details of the file system.
-STAT = r"""
+STAT = compact(r"""
 # Print mode:uid:gid:user:group of $1, following links. Some BusyBox builds lack stat.
 stat_of() {
   stat -L -c %a:%u:%g:%U:%G "$1" 2>/dev/null ||
@@ -25,13 +39,13 @@ stat_of() {
         esac
       done
       names=$(ls -Lld "$1" | { read -r _ _ user group _; echo "$user:$group"; })
-      printf '%o:%s:%s:%s\n' "$mode" "$uid" "$gid" "$names"
+      printf "%o:%s:%s:%s\n" "$mode" "$uid" "$gid" "$names"
     }
 }
-"""
+""")
 """Defines ``stat_of``, whose argument must not start with a hyphen."""
 
-FOLLOW = r"""
+FOLLOW = compact(r"""
 # Resolve the links at the end of $path; fail if the result has no parent directory. Older macOS
 # lacks readlink -f.
 follow() {
@@ -43,10 +57,10 @@ follow() {
   done
   [ ! -L "$path" ] && [ -d "${path%/*}/" ]
 }
-"""
+""")
 """Defines ``follow``, which requires a slash in ``$path``."""
 
-IS_MISSING = r"""
+IS_MISSING = compact(r"""
 # Succeed if $1 is known not to exist. Otherwise, set $cause to the reason why that is unknown.
 is_missing() {
   case $1 in /*) step=$1 ;; *) step=./$1 ;; esac
@@ -56,11 +70,11 @@ is_missing() {
   fi
   cause=$(LC_ALL=C ls -dL "$1" 2>&1 >/dev/null) && return
   cause=${cause##*: }
-  case $cause in 'No such file'* | 'Not a directory'* | *[Ss]'ymbolic link'*) return ;; esac
+  case $cause in "No such file"* | "Not a directory"* | *[Ss]"ymbolic link"*) return ;; esac
   [ -x "${step%/*}/" ] || cause="${step%/*}: $cause"
   return 1
 }
-"""
+""")
 """Defines ``is_missing``, for a path that has failed ``test -e``.
 
 That test also fails in a folder that the account cannot enter, and on a share that has gone away.
@@ -70,8 +84,8 @@ without a process. Otherwise, the error of ``ls`` does.
 
 SUM = """
 if command -v sha256sum >/dev/null 2>&1; then sum=sha256sum
-elif command -v shasum >/dev/null 2>&1; then sum='shasum -a 256'
-elif command -v openssl >/dev/null 2>&1; then sum='openssl dgst -sha256 -r'
+elif command -v shasum >/dev/null 2>&1; then sum="shasum -a 256"
+elif command -v openssl >/dev/null 2>&1; then sum="openssl dgst -sha256 -r"
 else sum=
 fi
 """
@@ -119,7 +133,7 @@ flush() {
 # The group bits of a file with an ACL are the ACL's mask, so copying only the mode would give them
 # to the whole group. GNU cp copies the ACL and the SELinux label. BusyBox neither copies an ACL nor
 # shows it in ls, so there it takes getfacl and setfacl.
-ACL = r"""
+ACL = compact(r"""
 sees_acls=
 acl_tool() ( PATH=$PATH:/usr/bin:/bin; exec "$@" ) 2>/dev/null
 has_acl() {
@@ -137,7 +151,7 @@ copy_acl() {
     return 1
   fi
 }
-"""
+""")
 """Defines ``has_acl FILE``, and ``copy_acl FROM TO``, which fails rather than lose an ACL."""
 
 _UNKNOWN_ACL = "acl-not-kept"
@@ -155,7 +169,7 @@ _UNKNOWN_ACL = "acl-not-kept"
 # refilled or not written. Any other mode can only hide an ACL that denies. That is too rare to stop
 # every program in use from being updated, so such a file is then replaced with a warning. The same
 # holds for all accounts but root, which alone can see everyone's open files.
-REFILL = (
+REFILL = compact(
     r"""
 may_hide_acl() {
   [ -z "$sees_acls" ] && [ -d /proc/self/fd ] &&
@@ -236,7 +250,7 @@ def mode_for_other_group(mode: int) -> int:
 #
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped, and
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
-KEEP_ACCESS = (
+KEEP_ACCESS = compact(
     ACL
     + REFILL
     + r"""
@@ -262,12 +276,11 @@ keep_access() {
 )
 
 DIE = r"""
-die() { printf '%s\n' "$1" >&2; exit 90; }
-"""
+die() { printf '%s\n' "$1" >&2; exit 90; }"""
 
 # Variables: $P the path, $M the mode or empty, $T the temporary name, $S the size in bytes.
 # A symbolic link is followed, and an existing file keeps its mode and owner.
-RESOLVE = (
+RESOLVE = compact(
     STAT
     + FOLLOW
     + DIE
@@ -289,7 +302,7 @@ temporary=${folder:-}/$T
 )
 
 # A pipe ends the same way whether its writer finished or failed, so check the size.
-CHECK_SIZE = r"""
+CHECK_SIZE = """\
 [ "$(wc -c <"$temporary")" -eq "$S" ] || die 'the transfer is incomplete'
 """
 
@@ -335,7 +348,7 @@ overwrite() (
 
 # Renames $temporary over $path. If the owner cannot be kept, another account's private file is
 # refused, and any other new owner is reported.
-REPLACE = (
+REPLACE = compact(
     FLUSH
     + _STORE
     + _OVERWRITE

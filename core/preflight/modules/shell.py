@@ -196,7 +196,7 @@ class CommandModule:
         """
         path = posixpath.join(folder or "", path)
         header = SHARES_SHELL if path.startswith("/") else ""
-        script = f"{header}path={quote_path(path)}{IS_MISSING}{_PATH_EXISTS}"
+        script = f"{header}path={quote_path(path)}\n\n{IS_MISSING}{_PATH_EXISTS}"
         result = await ctx.exec(script, short=True)
         expect(result, f"cannot tell whether {path} exists")
         return result.stdout.endswith(b"exists\n")

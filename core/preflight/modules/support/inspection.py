@@ -11,7 +11,7 @@ import msgspec
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM
+from preflight.interfaces.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM, compact
 from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.modules.support.params import quote_path
@@ -38,15 +38,15 @@ NO_NAME = 4
 _HIDDEN = 5  # the exit code of a script that cannot tell whether its path exists
 
 # Each write would become a network packet, so the report is collected and printed once.
-_REPORT = f"""{IS_MISSING}\
+_REPORT = f"""{IS_MISSING}{FOLLOW}\
 LC_ALL=C; export LC_ALL
 report= hash=
 add() {{ report="$report$1
 "; }}
-hidden() {{ printf '%s\\n' "$1" >&2; exit {_HIDDEN}; }}
+hidden() {{ printf "%s\\n" "$1" >&2; exit {_HIDDEN}; }}
 """
 # Ancestors are reported by their number of levels above $p.
-_KIND = r"""
+_KIND = compact(r"""
 # Only a read-only file system or chattr +i stops root from writing.
 unwritable() { add "unwritable_parent=$1"; [ "$(id -u)" != 0 ] || add read_only=yes; }
 if [ -d "$p" ]; then kind=directory
@@ -81,16 +81,16 @@ else
   dir=${p%/*}
   [ -w "${dir:-/}" ] || unwritable 1
 fi
-"""
+""")
 # A plain command in $( ) costs one process; a function would cost two.
-_STAT = f"""{STAT}
+_STAT = compact(f"""{STAT}
 if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}; then
   stat=$(stat -L -c %a:%u:%g:%U:%G "$p" 2>/dev/null) || stat=$(stat_of "$p")
   add "stat=$stat"
   # Owning / implies root, and testing that starts no process.
   [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ] || add cannot_chmod=yes
 fi
-"""
+""")
 _HASH = f"""
 if [ "$kind" != file ]; then :
 elif [ ! -r "$p" ]; then hash=; add unreadable=yes
@@ -137,7 +137,7 @@ _REAL_PATH = r"""
 path=$p; follow; dir=$path
 while [ -n "$dir" ] && [ "$dir" != . ] && [ ! -d "$dir" ]; do dir=${dir%/*}; done
 if cd -P "$dir/" 2>/dev/null; then path=$PWD/${path#"$dir"}; fi
-printf '%s\000%s' "$report" "$path"
+printf "%s\000%s" "$report" "$path"
 """
 
 
@@ -202,7 +202,7 @@ def path_script(
     """
     variables = assign(expected=sha256, max_bytes=MAX_SHOWN_BYTES, stat=stat)
     header = SHARES_SHELL if path.startswith("/") and not isolated else ""
-    lines = [header + guard, f"p={quote_path(path)} {variables}", FOLLOW, _REPORT]
+    lines = [header + guard, f"p={quote_path(path)} {variables}", _REPORT]
     if sha256 or known is not None:
         lines.append(SUM)
     if known is not None:

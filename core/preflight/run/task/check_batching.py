@@ -229,7 +229,7 @@ def join_scripts(scripts: tuple[str, ...]) -> str:
             lines.append(_SUBSHELL.format(f"eval {text}"))
     if shared:
         lines.append(_SHARED.format(" || exit; pf_report 0\n".join(shared)))
-    return _BATCH.format(lines="\n".join(lines))
+    return _BATCH.format(lines="\n\n".join(lines))
 
 
 def _common_suffix(first: str, second: str) -> str:

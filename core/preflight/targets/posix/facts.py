@@ -8,13 +8,14 @@ from contextlib import suppress
 import msgspec
 
 from preflight.events import TargetInfo
+from preflight.interfaces.posix import compact
 from preflight.interfaces.target import Account, WarningNotice
 from preflight.targets.network import network_fact
 from preflight.targets.posix.kill import MARK
 
 # Starting programs dominates the cost, and on a recent Linux the probe starts none. It prints once,
 # so that the reply is one packet.
-PROBE = r"""
+PROBE = compact(r"""
 LC_ALL=C; export LC_ALL
 report= uid= sysctl=/proc/sys/kernel
 add() { report="$report$1=$2
@@ -54,7 +55,7 @@ for f in /etc/os-release /usr/lib/os-release; do
   fi
 done
 exit 0
-"""
+""")
 
 FACTS = r"""
 (

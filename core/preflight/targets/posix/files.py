@@ -21,6 +21,7 @@ from preflight.interfaces.posix import (
     REPLACE,
     RESOLVE,
     access_warnings,
+    compact,
 )
 from preflight.interfaces.transfers import current_meter
 from preflight.targets.posix.lease import CLOCK
@@ -48,7 +49,7 @@ def foreign_temporaries(names: Iterable[str], own_name: str) -> list[str]:
 # Removes abandoned temporary files and folders from $folder, by comparing their names with ours,
 # $T. A writer on this machine is gone if its pid is, or if the machine has rebooted. Nothing is
 # known about one in another container or on a shared disk, so its files must be idle for an hour.
-_SWEEP = (
+_SWEEP = compact(
     f'for stale in "$folder"/{_TEMPORARY_GLOB}; do'
     + r"""
   [ -e "$stale" ] || continue
@@ -151,7 +152,7 @@ If the data ends after ``$DEADLINE``, it exits with ``LATE``, and leaves that fi
 COMMIT_THEN = COMMIT + _THEN
 """Like :data:`WRITE_THEN`, for a temporary file that is already complete."""
 
-FILL_SCRATCH = DIE + "temporary=$P" + _RECEIVE + "trap - EXIT\n"
+FILL_SCRATCH = DIE + "\ntemporary=$P" + _RECEIVE + "trap - EXIT\n"
 """Write ``$S`` bytes of stdin to the file ``$P``, which :data:`MAKE_SCRATCH` created."""
 
 REMOVE = """

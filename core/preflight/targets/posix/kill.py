@@ -14,13 +14,14 @@ from collections.abc import Awaitable, Callable, Sequence
 import msgspec
 
 from preflight.control import current_kill_event
+from preflight.interfaces.posix import compact
 from preflight.system.cancellation import wait_unless
 from preflight.system.processes import TERM_S
 
 MARK = "PREFLIGHT_OP"
 """The environment variable through which processes inherit their operation's id."""
 
-KILL_FUNCTIONS = r"""
+KILL_FUNCTIONS = compact(r"""
 pf_mark=PREFLIGHT_OP
 pf_newline='
 '
@@ -221,7 +222,7 @@ pf_kill() {
   pf_alive
   pf_reply D "$pf_op" "$pf_signal$pf_survivors"
 }
-"""
+""")
 
 
 HEARTBEAT_S = 10.0
@@ -229,7 +230,7 @@ HEARTBEAT_S = 10.0
 MISSED_BEATS = 4
 """The controller is considered gone after this many missed heartbeats."""
 
-_CONTROL_LOOP = r"""
+_CONTROL_LOOP = compact(r"""
 set -f
 unset TMOUT  # bash would time out a read, which looks like a lost connection
 LC_ALL=C
@@ -347,7 +348,7 @@ exec 3>&1
   echo Z
 } 2>/dev/null | pf_serve 2>/dev/null
 exit 0
-"""
+""")
 
 
 def control_program(token: str, *, heartbeat_s: float = HEARTBEAT_S) -> str:

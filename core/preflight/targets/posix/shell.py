@@ -12,9 +12,9 @@ import hashlib
 import re
 import secrets
 from collections.abc import Iterable, Mapping
-from functools import lru_cache
 
 from preflight.errors import Reason, TargetError
+from preflight.interfaces.posix import compact
 from preflight.targets.posix.kill import MARK
 from preflight.targets.posix.lease import CLOCK
 
@@ -23,6 +23,7 @@ MAX_INLINE_BYTES = 64 * 1024
 MAX_SCRIPT_BYTES = 96 * 1024
 """Longer scripts are sent as files: an environment string holds at most 128 KiB."""
 
+_PARAGRAPH_BREAK = re.compile(rb"(\n\n+)")
 _STORED_BYTES = range(200, 4096)  # the lengths of the paragraphs that a work shell keeps
 _MAX_STORED = 200
 
@@ -32,7 +33,7 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 # Each script leads its own session. A child of a shell without job control is not a group leader,
 # so setsid does not fork and the exit code is the script's. When the script ends, the rest of its
 # group is killed; pf_end accepts only the pid of a new child.
-_BOOT = r"""
+_BOOT = compact(r"""
 if command -v setsid >/dev/null 2>&1; then pf_setsid=setsid
 elif command -v perl >/dev/null 2>&1; then pf_setsid='perl -MPOSIX=setsid -e setsid;exec@ARGV'
 else pf_setsid=
@@ -106,7 +107,7 @@ pf_awk() {
       }
   } }')"
 }
-"""
+""")
 
 
 def new_token() -> str:
@@ -149,7 +150,7 @@ def operation_text(
     stdin_file: str = "",
     script_file: str = "",
     short: bool = False,
-    stored: set[bytes] | None = None,
+    stored: dict[bytes, bytes] | None = None,
     deadline: str = "",
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
@@ -163,7 +164,7 @@ def operation_text(
     then be started with :func:`start_text`.
 
     With ``stored``, the shell keeps the paragraphs of short scripts, so that each is sent once.
-    The set names those that it has, and the returned command must then be sent.
+    It maps their hashes to their variables, and the returned command must then be sent.
     """
     variables = [assignment(MARK, op)]
     variables += [assignment(name, value) for name, value in (env or {}).items()]
@@ -200,24 +201,19 @@ def start_text(token: str, deadline: str) -> bytes:
     return f"pf_start {token} {deadline}\n".encode()
 
 
-def _store_paragraphs(quoted: bytes, stored: set[bytes]) -> tuple[bytes, bytes]:
+def _store_paragraphs(quoted: bytes, stored: dict[bytes, bytes]) -> tuple[bytes, bytes]:
     """Return the assignments of new paragraphs, and a word equal to ``quoted`` that uses them."""
-    definitions, paragraphs = b"", quoted[1:-1].split(b"\n\n")
-    for index, paragraph in enumerate(paragraphs):
+    definitions, pieces = b"", _PARAGRAPH_BREAK.split(quoted[1:-1])
+    for index, paragraph in enumerate(pieces):
         if len(paragraph) not in _STORED_BYTES:
             continue
-        name = _paragraph_name(paragraph)
-        if name not in stored and len(stored) < _MAX_STORED:
-            stored.add(name)
-            definitions += b"%s='%s'\n" % (name, paragraph)
-        if name in stored:
-            paragraphs[index] = b"'\"$%s\"'" % name
-    return definitions, b"'" + b"\n\n".join(paragraphs) + b"'"
-
-
-@lru_cache(maxsize=_MAX_STORED)
-def _paragraph_name(paragraph: bytes) -> bytes:
-    return b"pf_" + hashlib.sha256(paragraph).hexdigest()[:16].encode()
+        key = hashlib.sha256(paragraph).digest()
+        if key not in stored and len(stored) < _MAX_STORED:
+            stored[key] = b"pf_p%d" % len(stored)
+            definitions += b"%s='%s'\n" % (stored[key], paragraph)
+        if key in stored:
+            pieces[index] = b"'\"$%s\"'" % stored[key]
+    return definitions, b"'" + b"".join(pieces) + b"'"
 
 
 def assignment(name: str, value: str) -> bytes:

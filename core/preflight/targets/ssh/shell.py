@@ -94,7 +94,7 @@ class RemoteShell:
         self._control: ControlShell | None = None
         self._cleanup: Operation | None = None
         self._sent_paths = False
-        self._stored: set[bytes] = set()
+        self._stored: dict[bytes, bytes] = {}
 
     async def open(self, script: str = "") -> str:
         """Open both shells, and return the output of ``script``."""
@@ -264,7 +264,7 @@ class RemoteShell:
         text = output.decode("utf-8", "replace")
         if boot.code is not None:
             self._work, self._channel, self.pid = work, channel, boot.pid
-            self.has_printf, self._stored = boot.has_printf, set()
+            self.has_printf, self._stored = boot.has_printf, {}
             return text
         if not connection.is_open:
             raise connection.lost_error()

@@ -43,7 +43,7 @@ def run(
     """Run a script repeatedly in one shell, and return each exit code, stdout and stderr."""
     tokens = [new_token() for _ in range(repeat)]
     text = boot_text("boot" * 6)
-    stored: set[bytes] = set()
+    stored = {}
     for token in tokens:
         text += operation_text(
             token, OP, script, env=env, stdin=stdin, short=short, stored=stored, deadline=deadline
@@ -267,6 +267,6 @@ def test_paragraphs_of_short_scripts_are_sent_once(shell: list[str]) -> None:
     text = "\n\n".join(f"'{number} $x \\ \"* é {'.' * 200}'\n" for number in range(210))
     script = f"printf %s {quote(text.encode()).decode()}"
     assert run(shell, script, repeat=2, short=True) == [(0, text.encode(), b"")] * 2
-    stored: set[bytes] = set()
+    stored = {}
     first, second = (operation_text("t", OP, WRITE, short=True, stored=stored) for _ in range(2))
     assert len(second) < len(first) / 4
