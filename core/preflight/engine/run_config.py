@@ -140,8 +140,9 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def basis_digests(prepared: Prepared, digests: Digests) -> BasisDigests:
+    """Hash the secrets' files at once, since a run keeps the values that it has decrypted."""
     vault = prepared.vault
-    secret_files = {name: vault.path(name).absolute() for name in vault.entries}
+    secret_files = {name: source_digest(vault.path(name)) for name in vault.entries}
     return BasisDigests(digests, secret_files, prepared.project.facts)
 
 

@@ -216,6 +216,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     started, and that no earlier attempt has left half done. ``found`` holds a digest of each field
     that a registered ``stat`` or ``read_only`` command has read. ``lost_commands`` holds the
     operation ids of the task's commands, of this run or an earlier one, that may still be running.
+    ``sources_changed`` means that a source changed while the task ran, so that the task may have
+    used other content than ``basis`` and ``given`` describe.
     """
 
     status: Status
@@ -238,6 +240,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     lost_commands: list[str] = []
     needs_restart: bool | None = None
     outlook: Outlook | None = None
+    sources_changed: bool = False
 
 
 def status_word(status: str, *, dry_run: bool) -> str:

@@ -180,9 +180,13 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         )
         # A loop that is ok or changed has a reason if an item was ignored or could not tell.
         is_complete = event.status in ("ok", "changed") and not event.reason
-        if previous is not None and has_begun_change and not is_complete:
+        is_for_unknown_content = is_complete and event.sources_changed
+        has_set_its_values = is_complete and not is_for_unknown_content
+        if previous is not None and has_begun_change and not has_set_its_values:
             self._forget_written_values(previous.step)
-        if _would_change(run, event) or event.reason in WITHHELD:
+        if is_for_unknown_content:
+            self._add(replace(entry, incomplete=Cause.SOURCES))
+        elif _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True))
         elif is_complete:
             self._add(replace(entry, was_applied=has_begun_change))

@@ -187,6 +187,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
+    on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     # The next two serve plugins. This one receives an item's index, message and data.
     on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None
@@ -237,6 +238,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def source_path(self, name: str) -> Path:
         """Resolve a param that names a file on the controller."""
         path = resolve_source(name, [self.folder, *self.more_folders])
+        self.on_source(name, path)
         self.review.verify_source(name, path)
         return path
 

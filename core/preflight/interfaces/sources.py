@@ -69,7 +69,7 @@ class SourceDigests:
             return file.sha256
         if not stat.S_ISREG(status.st_mode):  # opening a FIFO would block
             raise OSError(errno.EINVAL, "is not a regular file", path)
-        signature = f"{status.st_ino} {status.st_size} {status.st_mtime_ns} {status.st_ctime_ns}"
+        signature = _signature(status)
         with self._locks.setdefault(path, threading.Lock()):
             cached_signature, digest = self._current.get(path, ("", ""))
             if cached_signature == signature:
@@ -106,6 +106,45 @@ class SourceDigests:
 
 DIGESTS = SourceDigests()
 _snapshot_lock = threading.Lock()
+_comparison_lock = threading.Lock()
+
+
+class FolderSnapshot:
+    """A folder's digest, with the signatures of all that it covers. Creating one blocks."""
+
+    def __init__(self, folder: Path) -> None:
+        self._signatures: dict[str, str] = {}
+        self._compared_at = time.perf_counter()
+        self.is_outdated = False
+        self.digest = _digest(str(folder), NAMES_AND_CONTENT, signatures=self._signatures)
+        DIGESTS.save()
+
+    def compare(self, not_before: float) -> bool:
+        """Update and return :attr:`is_outdated`. Blocks.
+
+        Callers share any comparison that began after ``not_before``, a ``time.perf_counter()``,
+        so a fleet needs only a few.
+        """
+        with _comparison_lock:
+            if not self.is_outdated and self._compared_at <= not_before:
+                self._compared_at = time.perf_counter()
+                self.is_outdated = any(
+                    current_signature(path) != signature
+                    for path, signature in self._signatures.items()
+                )
+            return self.is_outdated
+
+
+def current_signature(path: str | Path) -> str:
+    """Return text that changes when a file is written or replaced, or a folder's entries change."""
+    try:
+        return _signature(packed.stat(path))
+    except (OSError, ValueError):
+        return UNREADABLE
+
+
+def _signature(status: os.stat_result) -> str:
+    return f"{status.st_ino} {status.st_size} {status.st_mtime_ns} {status.st_ctime_ns}"
 
 
 def file_digest(path: Path) -> str:
@@ -129,12 +168,20 @@ async def hash_source(path: Path, coverage: Coverage = NAMES_AND_CONTENT) -> str
     return source_digest(path, coverage)
 
 
-def folder_snapshot(folder: Path, snapshots: dict[Path, str]) -> str:
-    """Return a folder's digest from ``snapshots``, walking the tree only once. Blocks."""
-    with _snapshot_lock:
-        if folder not in snapshots:
-            snapshots[folder] = source_digest(folder)
-        return snapshots[folder]
+async def folder_snapshot(folder: Path, snapshots: dict[Path, FolderSnapshot]) -> FolderSnapshot:
+    """Return a folder's entry in ``snapshots``, after taking one if it is missing or outdated."""
+
+    def is_usable() -> bool:
+        return folder in snapshots and not snapshots[folder].is_outdated
+
+    def take() -> None:
+        with _snapshot_lock:
+            if not is_usable():
+                snapshots[folder] = FolderSnapshot(folder)
+
+    if not is_usable():
+        await run_in_thread(take)
+    return snapshots[folder]
 
 
 def _is_large(path: Path) -> bool:
@@ -144,19 +191,31 @@ def _is_large(path: Path) -> bool:
     return False
 
 
-def _digest(path: str, coverage: Coverage, outer: tuple[str, ...] = ()) -> str:
-    """Hash a file or folder. ``outer`` holds the real paths of the folders that lead to it."""
+def _digest(
+    path: str,
+    coverage: Coverage,
+    outer: tuple[str, ...] = (),
+    signatures: dict[str, str] | None = None,
+) -> str:
+    """Hash a file or folder. ``outer`` holds the real paths of the folders that lead to it.
+
+    ``signatures`` receives that of each path before it is read.
+    """
     try:
         status = packed.stat(path)
+        if signatures is not None:
+            signatures[path] = _signature(status)
         if stat.S_ISDIR(status.st_mode):
-            return _folder_digest(path, coverage, outer)
+            return _folder_digest(path, coverage, outer, signatures)
         is_executable = coverage.modes and bool(outer) and status.st_mode & stat.S_IXUSR
         return DIGESTS.of(path, status) + (" executable" if is_executable else "")
     except (OSError, ValueError):
         return UNREADABLE
 
 
-def _folder_digest(folder: str, coverage: Coverage, outer: tuple[str, ...]) -> str:
+def _folder_digest(
+    folder: str, coverage: Coverage, outer: tuple[str, ...], signatures: dict[str, str] | None
+) -> str:
     digest, outer = hashlib.sha256(), (*outer, os.path.realpath(folder))
     for entry in sorted(packed.scandir(folder), key=lambda entry: entry.name):
         if entry.name in IGNORED_FOLDERS:
@@ -165,6 +224,6 @@ def _folder_digest(folder: str, coverage: Coverage, outer: tuple[str, ...]) -> s
         if is_folder_link and (not coverage.links or os.path.realpath(entry.path) in outer):
             content = f"link {Path(entry.path).readlink()}"
         else:
-            content = _digest(entry.path, coverage, outer)
+            content = _digest(entry.path, coverage, outer, signatures)
         digest.update(os.fsencode(f"{entry.name}\0{content}\0"))
     return f"folder {digest.hexdigest()}"

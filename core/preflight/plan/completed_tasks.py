@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from copy import deepcopy
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events import (
@@ -49,11 +50,15 @@ class Retry(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def task_bases(events: Iterable[Event], earlier: Retry | None) -> dict[str, dict[str, Basis]]:
-    """Map targets to the latest basis of each of their tasks."""
+    """Map targets to the latest basis of each of their tasks.
+
+    If a task's sources changed while it ran, its basis matches no content.
+    """
     bases = {target: dict(known) for target, known in earlier.bases.items()} if earlier else {}
     for event in events:
         if isinstance(event, TaskFinished) and event.basis is not None:
-            bases.setdefault(event.target, {})[event.task] = event.basis
+            basis = replace(event.basis, sources="") if event.sources_changed else event.basis
+            bases.setdefault(event.target, {})[event.task] = basis
     return bases
 
 

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import signal
+import sys
 from pathlib import Path
 
 import pytest
@@ -246,6 +247,19 @@ def test_a_changed_secret_is_noticed_without_its_key(site):
     site.run("secret", "encrypt", "pin", "--from-file", "pin")
     (site.folder / "key.txt").unlink()
     assert verdict(site) == (None, {"variables": ["pin"]})
+
+
+def test_a_secret_that_changes_during_an_apply_was_not_delivered(site):
+    site.run("secret", "identity", "generate", "--out", "key.txt")
+    site.write("pin", "1234")
+    site.run("secret", "encrypt", "pin", "--from-file", "pin", "--identity", "key.txt")
+    site.write("pin", "5678")
+    rotate = f"{sys.executable} -m preflight_tui secret encrypt pin --from-file pin && touch done"
+    pin = {"name": "Pin", "file": {"dest": "out", "content": "secret:pin"}}
+    site.playbook(sh(rotate, creates="done"), pin)
+    site.apply()
+    assert site.read("out") == "1234"
+    assert "pin" in verdict(site)[1]["variables"]
 
 
 @pytest.mark.parametrize(

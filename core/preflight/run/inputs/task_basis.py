@@ -28,7 +28,6 @@ from msgspec.structs import replace
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
 from preflight.interfaces.effects import CONTENT, Effects, Touch
-from preflight.interfaces.sources import hash_source
 from preflight.project.inventory.hosts import Host
 from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
@@ -54,11 +53,12 @@ _TARGET = re.compile(r"\btarget\b")
 class BasisDigests:
     """Computes the bases of one playbook's tasks.
 
-    ``secret_files`` holds the encrypted files by name, and ``custom_facts`` the project's commands.
+    ``secret_files`` holds the digests of the encrypted files by name, and ``custom_facts`` the
+    project's commands.
     """
 
     def __init__(
-        self, digests: Digests, secret_files: Mapping[str, Path], custom_facts: Mapping[str, object]
+        self, digests: Digests, secret_files: Mapping[str, str], custom_facts: Mapping[str, object]
     ) -> None:
         self._digests = digests
         self._secret_files = secret_files
@@ -73,10 +73,10 @@ class BasisDigests:
     async def of(self, inputs: TaskInputs, host: Host, files: Mapping[str, Sequence[str]]) -> Basis:
         """Return the basis of a task that reads ``files``, which are listed by param."""
         definition, texts = self._definition(inputs)
-        texts = [*texts, *_templates(inputs, files)]
         names = [name for param in sorted(files) for name in files[param]]
         sources = [await inputs.snapshot(name, self._digests.folders) for name in names]
-        variables = await self._variables(inputs.scope.vars, texts, host)
+        texts = [*texts, *_templates(inputs, files)]  # read once their files are watched
+        variables = self._variables(inputs.scope.vars, texts, host)
         login = host.transport, host.address, host.effective_port, host.username
         return Basis(
             task=definition,
@@ -144,7 +144,7 @@ class BasisDigests:
             self._definitions[spec.key] = self._digests.of_value(fields), dynamic
         return self._definitions[spec.key]
 
-    async def _variables(
+    def _variables(
         self, variables: Mapping[str, object], texts: Sequence[Text], host: Host
     ) -> dict[str, object]:
         """Return the values that ``texts`` may read. A secret is represented by its file."""
@@ -165,8 +165,8 @@ class BasisDigests:
         if "secret" in source:
             is_computed = _COMPUTED_SECRET.search(source) is not None
             values["secrets"] = {
-                name: await hash_source(path)
-                for name, path in self._secret_files.items()
+                name: digest
+                for name, digest in self._secret_files.items()
                 if is_computed or name in source
             }
         return values

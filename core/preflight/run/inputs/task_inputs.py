@@ -12,7 +12,6 @@ import os
 import re
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -23,6 +22,7 @@ from preflight.interfaces.sources import (
     NAMES_AND_CONTENT,
     UNREADABLE,
     Coverage,
+    FolderSnapshot,
     folder_snapshot,
     hash_source,
 )
@@ -30,9 +30,9 @@ from preflight.project.nested import texts_in
 from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import TaskSpec, resolve_source
 from preflight.project.templating.scope import Scope
+from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems
 from preflight.system import packed
-from preflight.system.threads import run_in_thread
 
 # Plugins do not declare their inputs, so the name of a param is the only hint.
 SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
@@ -79,8 +79,10 @@ class TaskInputs:
         """The names of the secrets that the task has used so far, in any of its fields."""
         self.scope = scope.tracking_secrets(self.secrets)
         self.items = TaskItems(spec, self.scope)
+        self.source_watch = SourceWatch()
         self._playbook = playbook
         self._digests: dict[tuple[str, Coverage], str] = {}
+        self._snapshots: dict[str, str] = {}
         self._template_texts: dict[str, str | None] = {}
 
     @property
@@ -143,14 +145,18 @@ class TaskInputs:
             self._digests[name, coverage] = await hash_source(self.resolve(name), coverage)
         return self._digests[name, coverage]
 
-    async def snapshot(self, name: str, folders: dict[Path, str]) -> str:
-        """Return :meth:`digest`, but walk a folder only if the run's ``folders`` lack it."""
-        path = self.resolve(name)
-        if path in folders:
-            return folders[path]
-        if packed.isdir(path):
-            return await run_in_thread(partial(folder_snapshot, path, folders))
-        return await self.digest(name)
+    async def snapshot(self, name: str, folders: dict[Path, FolderSnapshot]) -> str:
+        """Watch a source and return its :meth:`digest`. ``folders`` is shared by the run."""
+        if name not in self._snapshots:
+            path = self.resolve(name)
+            self.source_watch.note(name, path)
+            if packed.isdir(path):
+                folder = await folder_snapshot(path, folders)
+                self.source_watch.note_folder(name, folder)
+                self._snapshots[name] = folder.digest
+            else:
+                self._snapshots[name] = await self.digest(name)
+        return self._snapshots[name]
 
     def template_text(self, name: str) -> str | None:
         """Return the text of a template file, or ``None`` if it cannot be read."""

@@ -11,6 +11,7 @@ from typing import cast
 
 import msgspec
 
+from preflight.interfaces.sources import FolderSnapshot
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 
@@ -28,12 +29,12 @@ class Digests:
     def __init__(self, key: bytes) -> None:
         self._key = key
         self._hmac = hmac.new(key, digestmod="sha256")  # a copy is faster than a new one
-        self.folders: dict[Path, str] = {}
+        self.folders: dict[Path, FolderSnapshot] = {}
         """The digests of source folders, shared by all targets of a run."""
 
-    def __reduce__(self) -> tuple[type[Digests], tuple[bytes], dict[str, object]]:
-        """Pickle for a worker without the HMAC object, which cannot be pickled."""
-        return Digests, (self._key,), {"folders": self.folders}
+    def __reduce__(self) -> tuple[type[Digests], tuple[bytes]]:
+        """Pickle only the key for a worker, which takes its own snapshots."""
+        return Digests, (self._key,)
 
     def of(self, params: Mapping[str, object]) -> dict[str, str]:
         """Return the digest of each param."""

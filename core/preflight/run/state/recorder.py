@@ -45,7 +45,7 @@ from preflight.events import (
 )
 from preflight.interfaces.effects import GuardPath
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.state.digests import Digests
+from preflight.run.state.digests import CONTENT_SUFFIX, Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
 from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
 from preflight.run.state.other_playbooks import OtherPlaybooks, OtherState
@@ -282,7 +282,7 @@ class StateRecorder:
                 status=event.status,
                 at=event.ts,
                 run_id=event.run_id,
-                given=event.given,
+                given=_given(event),
                 basis=event.basis,
                 partial=partial,
                 lost_commands=event.lost_commands,
@@ -454,6 +454,13 @@ class StateRecorder:
                     "in the playbook: run it manually if it is still needed"
                 )
         return triggers, warnings
+
+
+def _given(event: TaskFinished) -> dict[str, str]:
+    """Return the digests of a task's params. Sources that changed as it ran match no content."""
+    if not event.sources_changed:
+        return event.given
+    return event.given | {name: "" for name in event.given if name.endswith(CONTENT_SUFFIX)}
 
 
 def _settle_path(event: TaskFinished | ItemFinished, index: int, progress: TargetProgress) -> bool:

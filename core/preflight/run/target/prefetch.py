@@ -40,7 +40,10 @@ class CheckPrefetcher:
 
     def take_inputs(self, index: int) -> TaskInputs | None:
         """Hand over the inputs of a task, if they have been resolved for a prefetched check."""
-        return self._resolved.pop(index, None)
+        inputs = self._resolved.pop(index, None)
+        if inputs is not None and index not in self._prefetched:
+            inputs.source_watch.reset()  # an earlier task may have built a source since
+        return inputs
 
     def invalidate(self, changed_index: int | None = None) -> None:
         """Discard the results that may be stale; pass a task's index if it applied its change."""

@@ -9,6 +9,7 @@ import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -64,6 +65,12 @@ class TaskJournal:
         digests = self._context.digests
         if digests is not None and not self._context.dry_run:
             self._report.param_digests = await content_digests(self._inputs, digests)
+
+    async def compare_sources(self) -> None:
+        """Mark the result if a source has changed since it was hashed for the basis."""
+        if (basis := self._report.basis) is not None and basis.files:
+            names = chain.from_iterable(basis.files.values())
+            self._report.sources_changed = await self._inputs.source_watch.any_changed(names)
 
     async def begin_check(self) -> None:
         """Tell the state which unfinished work the results of the items may settle or add."""

@@ -66,6 +66,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             self.reporter.end_phase()
             await self.review.confirm()
 
+        await self.journal.compare_sources()
         return self.reporter.finish()
 
     def _checked(self, result: ItemResult) -> None:

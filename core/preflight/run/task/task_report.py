@@ -47,6 +47,7 @@ class TaskReport:
         self._started_at = time.monotonic()
         self.param_digests: dict[str, str] = {}
         self.basis: Basis | None = None
+        self.sources_changed = False
         self._display_params: dict[str, str] = {}
         self.output = TaskOutputBuffer(context.target.name, spec.key, context.emit_lines)
         self.changes: list[Change] = []
@@ -168,6 +169,7 @@ class TaskReport:
                 given=self.param_digests,
                 found=self.found,
                 basis=self.basis,
+                sources_changed=self.sources_changed,
                 partly_applied=self._made_change and status != "changed",
                 never_started=self._spec.for_each is None and bool(self.never_started),
                 lost_commands=sorted(self.lost_commands),

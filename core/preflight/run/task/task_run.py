@@ -130,6 +130,7 @@ class TaskRun:
                     await self._conclude_without_check(cancel_scope, exc)
                     raise
         except Stopped as stop:
+            await self._journal.compare_sources()  # the task may have finished first
             return self.stopped(stop)
         except ReviewError as exc:
             return self._refused(exc)
@@ -278,6 +279,7 @@ class TaskRun:
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
             on_changed=self.report.note_change,
             on_lost_command=self.report.lost_commands.add,
+            on_source=self._inputs.source_watch.note,
             on_picture=context.on_picture,
             on_result=self._results.record,
             run_builtin=partial(_run_builtin, context.modules),

@@ -67,6 +67,18 @@ def test_an_edit_of_a_completed_task_refuses_the_target(tmp_path, name, old, new
     assert site.read("init") == "x"
 
 
+def test_a_source_that_was_put_back_refuses_the_target(tmp_path):
+    site = Site(tmp_path)
+    site.write("source", "old")
+    site.write("new", "other")
+    items = [{"src": "new", "dest": "source"}, {"src": "source", "dest": "copy"}]
+    copy = {"for_each": items, "file": {"dest": "{{ item.dest }}", "src": "{{ item.src }}"}}
+    site.playbook({**copy, "concurrency": 1}, GATE)
+    site.apply(code=1)
+    site.write("source", "old")
+    assert "its source files have changed since: use apply" in site.run("retry", code=3)
+
+
 @pytest.mark.parametrize(("dest", "code"), [("app/conf", 3), ("app/other", 0)])
 def test_a_remaining_task_must_not_undo_a_later_one(tmp_path, dest, code):
     folder = {"directory": {"path": "app"}}
