@@ -86,6 +86,15 @@ def test_no_process_is_started_to_reach_a_target(tmp_path: Path) -> None:
     assert [line for line in lines if line.startswith("STARTED")] == []
 
 
+def test_ssh_to_posix_skips_windows_and_archives(tmp_path: Path) -> None:
+    code = """if True:
+        import sys
+        import preflight.targets.ssh.session
+        print(sorted({"tarfile", "preflight.targets.windows"} & {*sys.modules}))
+    """
+    assert run_python(tmp_path, code) == ["[]"]
+
+
 def test_version_imports_neither_engine_nor_parser(tmp_path: Path) -> None:
     code = """if True:
         import sys

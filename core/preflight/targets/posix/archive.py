@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import re
-import tarfile
 import threading
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
@@ -18,6 +17,7 @@ from preflight.system.cancellation import run_shielded
 from preflight.targets.posix.shell import assignment
 from preflight.targets.transfer import Upload, read_part
 
+_TAR_BLOCK_BYTES = 512
 _READ_BYTES = 256 * 1024
 _CLOSE_S = 3.0  # a cancelled read may hang on the disk
 _ARCHIVED_BYTES = 16 * 1024 * 1024  # a larger file is worth the round trips of its own command
@@ -134,7 +134,7 @@ def _parts_archive(parts: Iterable[Part]) -> Generator[bytes]:
         yield header(part.name, part.size, 0o600)
         yield from read_part(part)
         yield _padding(part.size)
-    yield bytes(2 * tarfile.BLOCKSIZE)
+    yield bytes(2 * _TAR_BLOCK_BYTES)
 
 
 def _files_archive(source: str, names: Iterable[str]) -> Generator[bytes]:
@@ -145,17 +145,19 @@ def _files_archive(source: str, names: Iterable[str]) -> Generator[bytes]:
             yield header(name, upload.size, os.fstat(file.fileno()).st_mode & MODE_MASK)
             yield from _blocks(upload)
             yield _padding(upload.size)
-    yield bytes(2 * tarfile.BLOCKSIZE)
+    yield bytes(2 * _TAR_BLOCK_BYTES)
 
 
 def _padding(size: int) -> bytes:
     """Return the zeros that fill the last block of a member with ``size`` bytes."""
-    used = size % tarfile.BLOCKSIZE
-    return bytes(tarfile.BLOCKSIZE - used) if used else b""
+    used = size % _TAR_BLOCK_BYTES
+    return bytes(_TAR_BLOCK_BYTES - used) if used else b""
 
 
 def header(name: str, size: int, mode: int) -> bytes:
     """Return a file's header in the GNU format, which BusyBox and BSD tar also read."""
+    import tarfile  # most runs send no archive
+
     info = tarfile.TarInfo(name)
     info.size, info.mode = size, mode
     return info.tobuf(tarfile.GNU_FORMAT)

@@ -35,7 +35,6 @@ from preflight.targets.ssh.connection import ConnectionPool
 from preflight.targets.ssh.files import Files
 from preflight.targets.ssh.shell import Command, RemoteShell
 from preflight.targets.ssh.streams import StreamSender
-from preflight.targets.ssh.windows import WindowsSession, is_windows
 from preflight.targets.transfer import Upload
 
 MAX_SHELLS = 4
@@ -44,6 +43,8 @@ MAX_SHELLS = 4
 _MAX_STDIN_BYTES = 1024 * 1024  # longer input is sent as a file
 _PART_CHANNELS = 3
 _QUIT_S = 2.0  # for the control shells to receive the request to quit
+_DETECT_S = 5.0
+_DETECT = 'powershell -NoProfile -NonInteractive -Command "[Environment]::OSVersion.Platform"'
 
 
 class MachineSession(Machine, StagingTarget, Protocol):
@@ -69,11 +70,18 @@ async def open_session(
         try:
             return await PosixSession(connections, notice, heartbeat_s).open(name)
         except TargetError:
-            if not await is_windows(connections):
+            if not await _is_windows(connections):
                 raise
+    from preflight.targets.ssh.windows import WindowsSession  # slow import
+
     session = WindowsSession(connections)
     await session.__aenter__()
     return session
+
+
+async def _is_windows(connections: ConnectionPool) -> bool:
+    """Return whether a machine that starts no ``sh`` has Windows PowerShell instead."""
+    return b"Win32NT" in await connections.try_command(_DETECT, within_s=_DETECT_S)
 
 
 class PosixSession:

@@ -9,9 +9,6 @@ from preflight.targets.ssh.connection import Channel, Connection, ConnectionPool
 from preflight.targets.windows.link import Link, LinkListener, ProcessExitedError
 from preflight.targets.windows.target import WindowsTarget
 
-_DETECT_S = 5.0
-_DETECT = 'powershell -NoProfile -NonInteractive -Command "[Environment]::OSVersion.Platform"'
-
 
 class WindowsSession(WindowsTarget):
     """A Windows machine behind connections that the caller owns."""
@@ -58,8 +55,3 @@ class _AgentLink:
             self._listener.on_closed(
                 ProcessExitedError(f"PowerShell exited with code {code}", code)
             )
-
-
-async def is_windows(connections: ConnectionPool) -> bool:
-    """Return whether a machine that starts no ``sh`` has Windows PowerShell instead."""
-    return b"Win32NT" in await connections.try_command(_DETECT, within_s=_DETECT_S)
