@@ -275,3 +275,16 @@ async def test_plugin_may_copy_a_source_that_its_check_did_not_compare(site):
     task = install_plugin(site, apply=f"handle.copy({str(site.root / 'out')!r}, args['source'])")
     applied = await site.run(review=await approved(site, {"copy": task}))
     assert (applied.code, site.read("out")) == (0, "reviewed")
+
+
+@pytest.mark.parametrize(("content", "code"), [("reviewed", 0), ("other", 3)])
+async def test_each_source_of_a_waiting_loop_is_bound_beside_a_shared_one(site, content, code):
+    task = install_plugin(site)
+    task["params"] |= {"then_source": "{{ item }}", "mark": "{{ it.stdout }}"}
+    films = [site.folder / "first", site.folder / "second"]
+    for film in films:
+        film.write_text("reviewed")
+    loop = {"for_each": [str(film) for film in films], **task}
+    review = await approved(site, {"ask": ASK, "copy": loop})
+    films[1].write_text(content)
+    assert (await site.run(review=review)).code == code

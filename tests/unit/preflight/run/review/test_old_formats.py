@@ -5,11 +5,14 @@ from unittest.mock import Mock
 import pytest
 from msgspec.structs import replace
 
+from preflight.engine import prepare
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import CheckResult, ItemResult
 from preflight.plan.review import Review
-from preflight.run.review.old_formats import OldApproval
+from preflight.request import Request
+from preflight.run.review.hashing import Hasher
+from preflight.run.review.old_formats import OldApproval, version_2_definition
 from preflight.run.review.refusal import ReviewError
 from tests.support.reviews import ReviewedSite
 
@@ -54,3 +57,13 @@ async def test_only_version_1_approves_a_task_without_a_fingerprint(
     site.playbook({"look": look, "write": {"file": {"dest": "{{ root }}/a", "content": text}}})
     review = Review(run_id="check", approved={"here": {"write": ""}}, version=version)
     assert (await site.run(review=review)).outcomes["write"] == outcome
+
+
+def test_version_2_binds_how_the_result_of_a_command_is_judged(tmp_path):
+    site = ReviewedSite(tmp_path)
+    site.playbook({code: {"failed_when": code, "shell": {"cmd": "x"}} for code in ("1>0", "1>2")})
+    (plan,) = prepare(Request(playbook=tmp_path / "site.yml")).plans
+    first, second = (
+        version_2_definition(task, plan.host, None, Hasher(str)) for task in plan.tasks
+    )
+    assert first != second

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from preflight.events import TaskFinished, TaskStarted
+from preflight.events import ItemFinished, TaskFinished, TaskStarted
 from preflight.run.review import forecast
 from preflight.run.task import retries
 from preflight_tui.views import review_text
@@ -615,3 +615,28 @@ async def test_edit_waits_once_too_much_content_is_kept(site, monkeypatch):
 async def test_command_that_names_a_path_of_a_held_back_dependent_is_held_back(site):
     tasks = {"note": {"depends_on": ["unpack"], **write("a")}, "show": run("cat a")}
     assert set((await refuse_unpacking(site, tasks)).outcomes.values()) == {REFUSED}
+
+
+@pytest.mark.parametrize("ignore_errors", [False, True])
+async def test_task_that_cannot_be_rendered_has_a_fingerprint_only_if_it_may_fail(
+    site, ignore_errors
+):
+    site.playbook({"write": {"ignore_errors": ignore_errors, **write("{{ facts.hostname.a.b }}")}})
+    assert bool((await site.check()).tasks["write"].difference) == ignore_errors
+
+
+async def test_file_of_an_item_that_a_later_result_enables_is_compared(site):
+    look = {"register": "it", "stat": {"path": at("a")}}
+    notes = {"for_each": ["b", "c"], "when": "item == 'b' or it.exists", **write("{{ item }}")}
+    review = await approved(site, {"write": write("a"), "look": look, "notes": notes})
+    site.write("c", "mine")
+    assert ((await site.run(review=review)).code, site.read("c")) == (3, "mine")
+
+
+async def test_edits_of_one_file_in_a_loop_are_shown_without_a_caveat(site):
+    site.write("conf", "")
+    line = {"file_line": {"path": at("conf"), "line": "{{ item }}"}}
+    site.playbook({"edit": {"for_each": ["a", "b", "a"], **line}})
+    items = [event for event in (await site.check()).events if isinstance(event, ItemFinished)]
+    assert [item.status for item in items] == ["changed", "changed", "ok"]
+    assert "unless an earlier item" not in str(items)
