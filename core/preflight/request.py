@@ -33,6 +33,7 @@ from preflight.plan.review import VERSION, Review
 from preflight.plan.waves import follow_rollout
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.parsing.text_file import read_limited
+from preflight.project.playbook.ad_hoc import NOT_KEPT
 from preflight.project.rollout import RolloutOptions
 from preflight.run.scheduling.concurrent_runs import IfBusy
 from preflight.system.atomic import atomic_write
@@ -163,6 +164,9 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
     ``--trace-wire`` is not inherited. Raises :class:`ConfigError`.
     """
     request = load_request(run.folder)
+    if run.is_script and _is_erased((request.folder or run.folder) / request.playbook):
+        problem = "its command contained a secret, and was not kept: enter it again"
+        raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
     selected: Sequence[str] = list(paths) or [""]
     with run.record.open("rb") as lines:
         decoded = [decode(line) for line in lines if _PROGRESS_EVENT.match(line)]
@@ -199,6 +203,12 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
         passed=sorted(changed - rollout.unproven),
     )
     return msgspec.structs.replace(request, run_id="", trace_wire=None, retry=retry)
+
+
+def _is_erased(playbook: Path) -> bool:
+    with contextlib.suppress(OSError):  # loading the playbook reports it
+        return playbook.read_bytes() == NOT_KEPT
+    return False
 
 
 def _encode(request: Request) -> bytes:

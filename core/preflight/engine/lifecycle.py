@@ -31,6 +31,7 @@ from preflight.events.bus import Bus, Sink
 from preflight.events.history import (
     History,
     create_run_folder,
+    is_script_in,
     list_runs,
     prune,
     record_order,
@@ -44,6 +45,7 @@ from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder
 from preflight.plugins.launch import RunData
 from preflight.plugins.trace import WireTrace
+from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
 from preflight.request import forget_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
@@ -61,6 +63,7 @@ from preflight.secrets.whole_playbook import (
     remember_secrets,
     whole_plans,
 )
+from preflight.system.atomic import atomic_write
 
 if TYPE_CHECKING:
     from preflight.engine.workers.pool import WorkerPool
@@ -107,6 +110,8 @@ class Engine:
             self.bus.hide(secret)
         if not request.cluster:  # other machines get only the playbook's secrets
             self._secrets += of_project
+
+        self._discard_command_with_secret()
 
         self._targets = {plan.host.name for plan in self._plans}
         self._other_runs = find_active_runs(project, self._targets, dry_run=request.dry_run)
@@ -186,6 +191,16 @@ class Engine:
             summarize_runs(project, list_runs(project))
         if keep := self._prepared.settings.keep_runs:
             prune(project, keep)
+
+    def _discard_command_with_secret(self) -> None:
+        """Erase the stored text of a one-off command if it has a secret. The plans keep it."""
+        playbook, runs = self._prepared.playbook, runs_folder(self._prepared.project.folder)
+        if is_script_in(runs, playbook.path) and has_secret(playbook, self.bus.mask):
+            try:
+                atomic_write(playbook.path, NOT_KEPT)
+            except OSError as exc:
+                problem = f"cannot erase the secret in {playbook.path}: {exc.strerror or exc}"
+                raise ConfigError(f"{problem}; delete that file") from exc
 
     def _open_state(self) -> tuple[bytes, StateRecorder]:
         """Start recording the state. Return the project's digest key and the recorder."""

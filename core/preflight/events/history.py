@@ -85,8 +85,13 @@ class PastRun(msgspec.Struct, frozen=True, kw_only=True):
         """Whether this was an ad-hoc command, from ``exec`` or the console."""
         if self.started is None:
             return False
-        source, runs = Path(self.started.path).resolve().parent, self.folder.resolve().parent
-        return source.parent == runs or source == commands_folder(runs.parent.parent)
+        return is_script_in(self.folder.resolve().parent, Path(self.started.path))
+
+
+def is_script_in(runs: Path, playbook: Path) -> bool:
+    """Return whether a playbook was generated for an ad-hoc command, given the runs' folder."""
+    source, runs = playbook.resolve().parent, runs.resolve()
+    return source.parent == runs or source == commands_folder(runs.parent.parent)
 
 
 def runs_folder(project: Path) -> Path:

@@ -113,6 +113,11 @@ class Vault:
         return frozenset((*self.entries, *self._variables))
 
     @property
+    def variable_names(self) -> frozenset[str]:
+        """The names of the secret variables."""
+        return frozenset(self._variables)
+
+    @property
     def recipients(self) -> Sequence[str]:
         """The public keys configured in the project."""
         return self._config.recipients or []

@@ -4,6 +4,7 @@ A task that does not run now, because of tags, a retry or ``health``, may have p
 target earlier, and the tasks that do run may print it. :mod:`preflight.secrets.usage` finds what a
 run cannot do without. This file finds everything that the playbook could name, by reading its
 text and the variables that it mentions. If a name is computed, that is every secret of the project.
+A secret variable is always masked, since the user has given it for this very run.
 
 Another playbook may have put the project's other secrets there. They are masked too, if that
 needs no passphrase, and so are the former values of all (:mod:`preflight.secrets.former`).
@@ -61,7 +62,7 @@ def mask_playbook_secrets(
     strings = _strings(plans, playbook)
     values: dict[str, str | bytes | None] = {}
     failures: dict[str, str] = {}
-    for name in sorted(_possible_names(strings, vault.names)):
+    for name in sorted(_possible_names(strings, vault.names) | vault.variable_names):
         try:
             values[name] = vault.value(name)
         except (ConfigError, PreflightError) as exc:
@@ -75,7 +76,7 @@ def mask_playbook_secrets(
     if not failures:
         return ""
     names, cause = ", ".join(failures), next(iter(failures.values()))
-    return f"these secrets of the playbook are not masked if a target prints them: {names}; {cause}"
+    return f"these secrets are not masked if a target prints them: {names}; {cause}"
 
 
 def readable_secrets(vault: Vault) -> list[str]:

@@ -1,4 +1,5 @@
 import os
+from pathlib import Path
 
 import pytest
 import yaml
@@ -65,7 +66,7 @@ def test_warns_about_data_on_stdin(project, data):
 
 
 @pytest.mark.parametrize("secret", ["Sommer2027x", "Sommer{{2027x", "Sommer'2027x"])
-def test_secret_in_the_command_is_in_no_event(project, secret):
+def test_secret_in_the_command_is_neither_shown_nor_stored(project, secret):
     make_project(
         project, {"pw": secret}, inventory={"hosts": [{"name": "a", "transport": "local"}]}
     )
@@ -73,6 +74,7 @@ def test_secret_in_the_command_is_in_no_event(project, secret):
     outcome = preflight(project, "exec", *flags, "--", "echo", secret)
     assert outcome.code == 0, outcome.err
     (run,) = list_runs(project)
-    stored = [path.read_text() for path in run.folder.rglob("*") if path.is_file()]
+    files = filter(Path.is_file, (project / ".preflight").rglob("*"))
+    stored = [path.read_text("utf-8", "replace") for path in files]
     for text in (outcome.out, outcome.err, str(run.folder), *stored):
         assert [line for line in text.lower().splitlines() if "2027x" in line] == []

@@ -5,8 +5,11 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from tests.support.command import HEADLESS, environment, preflight
 from tests.support.pty_command import PtyCommand
+from tests.support.site import Site, sh
 
 FIRST_FAILS = 'test -e go || { touch go; exit 1; }; test "$1" = "$2"'
 
@@ -68,3 +71,40 @@ def test_retry_accepts_a_request_from_an_earlier_version(tmp_path: Path) -> None
     }
     (tmp_path / ".preflight/runs/old/request.json").write_text(json.dumps(request, indent=2) + "\n")
     assert preflight(tmp_path, "retry").code == 0
+
+
+@pytest.mark.parametrize("source", ["hunter2-long", "@token"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        ["exec", "-t", "local", "FLAG", "--", "echo", "hunter2-long"],
+        ["exec", "-t", "local", "FLAG", "--", "cat token"],
+        ["apply", "site.yml", "-v", "FLAG"],
+    ],
+)
+def test_a_variable_that_nothing_uses_is_masked(tmp_path, command, source):
+    site = Site(tmp_path)
+    site.targets("local")
+    site.playbook(sh("cat token"))
+    site.write("token", "hunter2-long\n")
+    shown = site.run(*(f"--secret-var=pin={source}" if arg == "FLAG" else arg for arg in command))
+    assert "******" in shown
+    assert "hunter2" not in shown + stored(tmp_path)
+
+
+def test_an_unused_variable_without_a_value_is_only_a_warning(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(sh("true"))
+    shown = site.apply("--secret-var", "pin=@nowhere")
+    assert "not masked if a target prints them: vars.pin; --secret-var pin=@nowhere" in shown
+
+
+def test_only_a_command_without_a_secret_can_be_retried(tmp_path):
+    site = Site(tmp_path)
+    site.write("token", "hunter2-long\n")
+    start = "exec", "-t", "here", "--secret-var", "pin=@token", "--"
+    site.run(*start, "test -e go", code=1)
+    site.write("go", "")
+    site.run("retry")
+    site.run(*start, "test -e hunter2-long", code=1)
+    assert "its command contained a secret, and was not kept" in site.run("retry", code=2)

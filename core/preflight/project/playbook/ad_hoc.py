@@ -9,6 +9,8 @@ from collections.abc import Callable, Sequence, Set
 from typing import cast
 
 from preflight.events.masking import truncate
+from preflight.project.nested import texts_in
+from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
 
 PASSWORD_VARIABLE = "become_password"
@@ -16,6 +18,10 @@ PASSWORD_VARIABLE = "become_password"
 
 BECOME = {"enabled": True, "password": f"{{{{ vars.{PASSWORD_VARIABLE} | default('') }}}}"}
 
+NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
+"""What replaces the playbook of such a command, once its run has loaded it."""
+
+_ESCAPED_BRACES = "{{ '{{' }}"
 _IS_WINDOWS = "facts.os.family == 'windows'"
 _MAX_NAME_CHARS = 60
 _BARE_WORD = re.compile(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
@@ -60,6 +66,13 @@ def ad_hoc_playbook(
     return dump({"name": f"! {name}", "tasks": tasks}, sort_keys=False)
 
 
+def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
+    """Return whether what the user typed for a one-off command has anything to mask."""
+    texts = texts_in([playbook.plugins, *(task.params for task in playbook.tasks)])
+    typed = (text.replace(_ESCAPED_BRACES, "{{") for text in texts)
+    return any(mask(text) != text for text in typed)
+
+
 def _name(command: str) -> str:
     """Shorten a command. It ends before ``{{``, since masking would miss an escaped secret."""
     text = command.strip().replace("\n", " ")
@@ -69,7 +82,7 @@ def _name(command: str) -> str:
 
 def _literal(text: str) -> str:
     """Escape template syntax."""
-    return text.replace("{{", "{{ '{{' }}")
+    return text.replace("{{", _ESCAPED_BRACES)
 
 
 def _powershell_call(command: Sequence[str]) -> str:
