@@ -61,7 +61,7 @@ _CAUSES = {
     Cause.DIED: "the run of {playbook} at {time} died",
     Cause.MISSED: "missed the apply of {playbook} at {time}",
     Cause.NO_LOGIN: "{detail}",
-    Cause.REFUSED: "{playbook} cannot run here",
+    Cause.REFUSED: "{playbook} {detail}",
     Cause.FAILED: "{task}: {detail}",
     Cause.CANCELLED: "{task} was cancelled during its change",
     Cause.RUNNING: "{playbook} is running",

@@ -41,8 +41,8 @@ WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
 class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The latest run of a playbook that selected the target, even if it never got there.
 
-    ``status`` is the target's, or ``unfinished``. ``keys_checksum`` is that of the playbook's task
-    keys, and is ``None`` for a run of a release that recorded no bases.
+    ``status`` is the target's, with its ``reason``, or ``unfinished``. ``keys_checksum`` is that of
+    the playbook's task keys, and is ``None`` for a run of a release that recorded no bases.
     """
 
     at: str
@@ -51,6 +51,7 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
     status: str = "ok"
     keys_checksum: int | None = None
     step: int = 0
+    reason: str = ""
 
     @property
     def is_unfinished_apply(self) -> bool:
@@ -216,7 +217,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         self.displaced_applies.pop(run.run_id, None)
         attempt = self.attempts.get(run.playbook)
         if attempt is not None and attempt.run_id == run.run_id:
-            self.attempts[run.playbook] = replace(attempt, status=event.status)
+            self.attempts[run.playbook] = replace(attempt, status=event.status, reason=event.reason)
         counts: dict[str, int] = {}
         for identity, entry in reversed(list(self.evidence.items())):
             if entry.playbook == run.playbook:

@@ -30,7 +30,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.errors import ConfigError, PreflightError, Problem, Reason
 from preflight.events import Basis
 from preflight.events.history import runs_folder
 from preflight.history.evidence import (
@@ -60,6 +60,10 @@ from preflight.status.state_diff import may_run, owed_items, owed_tasks
 from preflight.status.targets import TargetStatus
 
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
+_REFUSALS: dict[str, str] = {
+    Reason.NOT_RESUMABLE: "could not be retried: use apply",
+    Reason.NOT_AS_REVIEWED: "was not as reviewed: check it again",
+}
 
 
 async def assess(
@@ -325,7 +329,8 @@ class _Assessor:
         if attempt and attempt.status == "not_started" and oldest and oldest.step < attempt.step:
             self._was_left_out = True
         if attempt is not None and attempt.status == "refused":
-            self.add(replace(_because(Cause.REFUSED, attempt), playbook=playbook.name))
+            refusal = replace(_because(Cause.REFUSED, attempt), playbook=playbook.name)
+            self.add(replace(refusal, detail=_REFUSALS.get(attempt.reason, "cannot run here")))
         health = self._health.get(playbook.name)
         if health is not None and health.check_keys is not None:
             for check in plan.health:
