@@ -21,11 +21,13 @@ two tasks conflict           if their claims differ (``validation/conflicts.py``
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Generic, Literal, NamedTuple, TypeVar
 
-from preflight.interfaces.resources import Resource, path_resource
+from preflight.interfaces.resources import Resource, normal_path, path_resource
+from preflight.project.nested import texts_in
 
 K = TypeVar("K")
 
@@ -179,6 +181,26 @@ def is_named_in(touch: Touch, params: str) -> bool:
     """Return whether the text of a command's ``params`` has the name of what is touched."""
     name = re.escape(touch.resource[-1])
     return re.search(rf"(?<![\w.-]){name}(?![\w.-])", params, re.IGNORECASE) is not None
+
+
+def names_path(command: Mapping[str, object], start_folder: str, path: str) -> bool:
+    """Return whether the params have ``path``, or its folder and its name apart, as with ``cd``."""
+    text = re.sub(r"[\\/]+", "/", "\n".join(texts_in(command))).lower()
+    path = normal_path(path, windows=True)  # which ignores case and the kind of slash
+    if _has_path(text, path, start_folder):
+        return True
+    folder, name = posixpath.split(path)
+    return _has_path(text, folder, start_folder) and _has_path(text, name, "")
+
+
+def _has_path(text: str, path: str, start_folder: str) -> bool:
+    """Return whether ``text`` has ``path`` or one below it, in full or from ``start_folder``."""
+    spellings = [path]
+    if start_folder:
+        start = normal_path(start_folder, windows=True)
+        spellings.append(posixpath.relpath(f"/{path}", f"/{start}"))
+    patterns = (rf"(?<![\w./-])(\./)?{re.escape(name)}(?![\w.-])" for name in spellings)
+    return any(re.search(pattern, text) for pattern in patterns)
 
 
 def containers(resource: Resource) -> Iterator[Resource]:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import posixpath
-import re
 from collections.abc import Mapping, Sequence
 
 import msgspec
@@ -14,11 +12,11 @@ from preflight.interfaces.effects import (
     Effects,
     Touch,
     is_named_in,
+    names_path,
     overlaps,
 )
 from preflight.interfaces.module import FileContent, FileForecast
-from preflight.interfaces.resources import Resource, normal_path
-from preflight.project.nested import texts_in
+from preflight.interfaces.resources import Resource
 from preflight.run.review.forecast import PendingChanges
 from preflight.run.review.hashing import bytes_digest
 from preflight.run.review.refusal import ReviewError, not_as_reviewed
@@ -84,7 +82,7 @@ class TargetReview(msgspec.Struct):
     def require_no_refused_path(self, command: Mapping[str, object], start_folder: str) -> None:
         """Hold back a command whose params name a path in what a refused task changes."""
         for path, key in self._refused_paths.items():
-            if _names_path(command, start_folder, path):
+            if names_path(command, start_folder, path):
                 raise not_as_reviewed(f"it uses {path}, and {self.withheld[key]} was refused")
 
     def refused_before(self, effects: Effects, waits_for: set[str]) -> str:
@@ -117,26 +115,6 @@ def _prepares_for(task: EarlierTask, later: Effects) -> bool:
     return any(
         overlaps(change, touch) for change in task.effects.changes for touch in later.touches
     )
-
-
-def _names_path(command: Mapping[str, object], start_folder: str, path: str) -> bool:
-    """Return whether the params have ``path``, or its folder and its name apart, as with ``cd``."""
-    text = re.sub(r"[\\/]+", "/", "\n".join(texts_in(command))).lower()
-    path = normal_path(path, windows=True)  # which ignores case and the kind of slash
-    if _has_path(text, path, start_folder):
-        return True
-    folder, name = posixpath.split(path)
-    return _has_path(text, folder, start_folder) and _has_path(text, name, "")
-
-
-def _has_path(text: str, path: str, start_folder: str) -> bool:
-    """Return whether ``text`` has ``path`` or one below it, in full or from ``start_folder``."""
-    spellings = [path]
-    if start_folder:
-        start = normal_path(start_folder, windows=True)
-        spellings.append(posixpath.relpath(f"/{path}", f"/{start}"))
-    patterns = (rf"(?<![\w./-])(\./)?{re.escape(name)}(?![\w.-])" for name in spellings)
-    return any(re.search(pattern, text) for pattern in patterns)
 
 
 def _specific(effects: Effects) -> Effects:

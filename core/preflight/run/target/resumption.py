@@ -5,6 +5,7 @@ A retry leaves out the tasks that are done. That is sound under four conditions:
 1. Those tasks, with their variables and sources, are still what they were.
 2. No remaining task changes what a later, completed task has dealt with.
 3. The files that they have put in order still are, although the operator has been fixing things.
+   One that another task may change cannot be compared, but must exist if a remaining task uses it.
 4. A task that only reads, and runs again because its result is needed, finds what it
    found before the earlier run made its changes.
 
@@ -15,7 +16,7 @@ first, so that it does not pass its wave with other content than the next wave g
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import cast
 
@@ -29,9 +30,12 @@ from preflight.interfaces.effects import (
     Effects,
     Touch,
     is_named_in,
+    names_path,
     overlaps,
     undeclared,
+    undoes,
 )
+from preflight.interfaces.resources import Resource
 from preflight.plan.planner import CompletedTask, TargetPlan
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.playbook.model import TaskSpec
@@ -48,11 +52,13 @@ _DIFFERS = Unavailable(
 
 async def obstacles_to_retry(plan: TargetPlan, context: TargetContext) -> list[Violation]:
     """Return why the target cannot go on, if a completed task cannot be left out."""
-    lasting = _with_lasting_results(plan, context)
+    lasting, needed = _with_lasting_results(plan, context), _needed_paths(plan, context)
     for task in plan.completed:
         cause = await _edit_since(task, context) or _reordering(task, plan, context)
         if not cause and task.spec.key in lasting and await _is_undone(task.spec, context):
             cause = "it is no longer in order on the target"
+        if not cause and task.spec.key in needed and task.spec.key not in lasting:
+            cause = await _loss(task.spec, needed[task.spec.key], context)
         if cause:
             message = f"a retry leaves out {task.spec.key}, which is done, but {cause}: use apply"
             first = plan.tasks[0] if plan.tasks else task.spec
@@ -160,8 +166,71 @@ def _command_params(spec: TaskSpec, context: TargetContext) -> str:
     return "".join(f"{text}\n" for text in texts_in(list(inputs.items.known_args().values())))
 
 
+def _needed_paths(plan: TargetPlan, context: TargetContext) -> dict[str, list[str]]:
+    """Map completed tasks to the paths that they have left, and that a remaining task uses."""
+    if context.dry_run or not plan.completed:
+        return {}
+    uses = _Uses(plan.tasks, context)
+    later_deletions: list[Touch] = []
+    needed: dict[str, list[str]] = {}
+    for spec in (task.spec for task in reversed(plan.completed)):
+        if plan.earlier_statuses.get(spec.key) not in ("ok", "changed"):
+            continue
+        changes = [touch for touch in _touches(spec, context) if touch.is_change and touch.path]
+        paths = [
+            change.path
+            for change in changes
+            if change.verb != "deletes"
+            and change in uses
+            and not any(undoes(deletion, change) for deletion in later_deletions)
+        ]
+        if paths and not spec.on_change:  # without its trigger, an apply would not repeat it either
+            needed[spec.key] = paths
+        later_deletions += [change for change in changes if change.verb in ("deletes", "replaces")]
+    return needed
+
+
+class _Uses:
+    """What some tasks rely on: files that they read or edit, and paths that their commands name."""
+
+    def __init__(self, tasks: Sequence[TaskSpec], context: TargetContext) -> None:
+        self._resources: set[Resource] = set()
+        self._commands: list[tuple[str, Mapping[str, object], str]] = []  # text, params, folder
+        for spec in tasks:
+            inputs = resolve_task(context, spec)
+            for args in inputs.items.known_args().values():
+                effects = inputs.effects(args)
+                touches = effects.touches if effects.shares_file else effects.reads
+                self._resources.update(touch.resource for touch in touches)
+                if inputs.module.is_command or inputs.is_plugin:
+                    text = "\n".join(texts_in(args)).lower()
+                    self._commands.append((text, args, effects.start_folder))
+
+    def __contains__(self, touch: Touch) -> bool:
+        name = touch.resource[-1].lower()  # rules out most commands quickly
+        return touch.resource in self._resources or any(
+            name in text and names_path(args, start_folder, touch.path)
+            for text, args, start_folder in self._commands
+        )
+
+
+async def _loss(spec: TaskSpec, paths: list[str], context: TargetContext) -> str:
+    """Name one of the ``paths`` that is gone, if an apply would bring it back."""
+    try:
+        missing = await _silent_check(spec, context).missing_paths(paths)
+    except PreflightError as exc:
+        return f"its files cannot be inspected ({exc.message})"
+    if missing and await _is_undone(spec, context):
+        return f"{missing[0]} is gone, which a remaining task uses"
+    return ""
+
+
 async def _is_undone(spec: TaskSpec, context: TargetContext) -> bool:
-    """Check a completed task again, silently."""
+    return await _silent_check(spec, context).run() == "changed"
+
+
+def _silent_check(spec: TaskSpec, context: TargetContext) -> TaskRun:
+    """Return a dry run of a completed task that emits and records nothing."""
     silent = replace(
         context,
         dry_run=True,
@@ -171,7 +240,7 @@ async def _is_undone(spec: TaskSpec, context: TargetContext) -> bool:
         review=None,
         state=None,
     )
-    return await TaskRun(silent, spec, 0).run() == "changed"
+    return TaskRun(silent, spec, 0)
 
 
 def _order_matters(change: Touch, later: Touch) -> bool:

@@ -22,7 +22,7 @@ from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
 from preflight.events import Status
-from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, on_path
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -149,6 +149,15 @@ class TaskRun:
             return None
         module, ctx = self._module(), self._task_context(cancel_scope)
         return PreparedCheck(module=module, args=self._inputs.items.args(0), ctx=ctx)
+
+    async def missing_paths(self, paths: Collection[str]) -> list[str]:
+        """Return the ``paths`` that the task's account does not find on the target."""
+        touches = [touch for path in paths for touch in on_path("writes", path)]  # no content
+        with suppress(Stopped):  # the target's tasks report the cancel
+            async with self._context.control.scope(self._path) as cancel_scope:
+                found = await self._inputs.list_paths(touches, self._task_context(cancel_scope))
+                return [path for path in paths if path not in found]
+        return []
 
     def will_start(self) -> bool:
         """Return whether the task's conditions hold and can be evaluated."""

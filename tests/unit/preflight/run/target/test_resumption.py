@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.command import preflight
 from tests.support.site import Site, sh
 
 GATE = {"name": "Gate", **sh("test -e fixed")}
@@ -108,3 +109,48 @@ def test_a_lost_file_is_noticed_after_a_command_that_did_not_name_it(tmp_path, l
     assert "no longer in order on the target: use apply" in site.run("retry", code=3)
     site.write("init", "x")
     site.run("retry")
+
+
+READ_INIT = sh("cat init >copy || true")
+ADD_LINE = {"file_line": {"path": "init", "line": "y"}}
+
+
+@pytest.mark.parametrize(
+    ("done", "remaining"),
+    [
+        ([INIT], READ_INIT),
+        ([INIT, sh("chmod 600 init")], READ_INIT),
+        ([INIT, sh("chmod 600 init")], {"file": {"dest": "copy", "remote_src": "init"}}),
+        ([INIT], ADD_LINE),
+        ([sh("echo x >init", creates="init")], READ_INIT),
+    ],
+)
+def test_a_lost_file_that_a_remaining_task_uses_refuses_the_target(tmp_path, done, remaining):
+    site = failed_site(tmp_path, *done, GATE, remaining)
+    (tmp_path / "init").unlink()
+    assert "use apply" in site.run("retry", code=3)
+    assert (site.read("init"), site.read("copy")) == (None, None)
+    site.write("init", "x")
+    site.run("retry")
+
+
+@pytest.mark.parametrize(
+    ("done", "remaining"),
+    [
+        ([INIT, sh("echo edited >init")], READ_INIT),
+        ([INIT, sh("mkdir etc; mv init etc")], sh("cat etc/init")),
+        ([INIT, {"file": {"dest": "init", "ensure": "absent"}}], READ_INIT),
+        ([{"file_line": {"path": "init", "line": "y", "ensure": "absent"}}], READ_INIT),
+    ],
+)
+def test_a_file_that_the_playbook_has_changed_or_removed_is_not_lost(tmp_path, done, remaining):
+    failed_site(tmp_path, *done, GATE, remaining).run("retry")
+
+
+def test_the_status_after_a_refusal_says_to_use_apply(tmp_path):
+    site = failed_site(tmp_path, INIT, GATE)
+    (tmp_path / "init").unlink()
+    site.run("retry", code=3)
+    assert "site.yml could not be retried: use apply" in preflight(tmp_path, "status").out
+    site.apply()
+    assert "retried" not in site.run("status")
