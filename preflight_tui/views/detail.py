@@ -12,12 +12,12 @@ from preflight_tui.views.clock import format_duration, notable_duration
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.grid import Cell, Row
 from preflight_tui.views.outcomes import outcome_of
-from preflight_tui.views.outline import enclosing_actions
 from preflight_tui.views.parts import Part, Parts, label
 from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, Instance, cause
 from preflight_tui.views.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
+from preflight_tui.views.task_keys import enclosing_actions
 from preflight_tui.views.wording import join_truncated
 
 _CANCEL_STATES = {

@@ -18,8 +18,8 @@ from preflight.events import (
     TaskFinished,
 )
 from preflight.plan.review import VERSION, Review
-from preflight_tui.views.outline import enclosing_actions
 from preflight_tui.views.sanitize import plain
+from preflight_tui.views.task_keys import enclosing_actions
 
 
 class Difference(msgspec.Struct, kw_only=True):

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from preflight_tui.views.grid import Grid
 from preflight_tui.views.states import State
+from preflight_tui.views.task_keys import enclosing_actions
 
 # A folded action shows the first of these states that any of its tasks has.
 _STATE_PRIORITY = (
@@ -173,9 +174,3 @@ class Outline:
             self._tree = _Tree(keys, self._grid.actions, self._folded)
             self._cache_key = cache_key
         return self._tree
-
-
-def enclosing_actions(key: str, actions: Collection[str]) -> list[str]:
-    """Return the keys of the actions that contain a task, outermost first."""
-    ends = [index for index, char in enumerate(key) if char == "/"]
-    return [key[:end] for end in ends if key[:end] in actions]

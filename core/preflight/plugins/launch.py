@@ -21,7 +21,6 @@ from preflight.events import Diagnostic, Event
 from preflight.plugins import timeouts
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.pins import Executable, spawn_failure
-from preflight.plugins.requirements import choose_python, has_requirements
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 from preflight.system.paths import user_folder
@@ -132,6 +131,8 @@ class Prestarter:
 
 async def with_dependencies(plugin: DiscoveredPlugin, withheld: Sequence[str]) -> DiscoveredPlugin:
     """Return the plugin with a launcher that has its dependencies. Raises :class:`PluginError`."""
+    from preflight.plugins.requirements import choose_python  # most runs have no plugin
+
     if not _needs_installation(plugin):
         return plugin
     Executable(plugin).close()  # installing can run code, so check the pin first
@@ -140,6 +141,8 @@ async def with_dependencies(plugin: DiscoveredPlugin, withheld: Sequence[str]) -
 
 
 def _needs_installation(plugin: DiscoveredPlugin) -> bool:
+    from preflight.plugins.requirements import has_requirements  # most runs have no plugin
+
     if plugin.launcher or plugin.start is not None:  # a bundle brings its own
         return False
     return has_requirements(plugin.path)

@@ -11,9 +11,9 @@ from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Answer, CancelProgress, ChoiceDialog
 from preflight_tui.views import cancel_text
 from preflight_tui.views.detail import most_relevant_column
-from preflight_tui.views.outline import enclosing_actions
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.states import State
+from preflight_tui.views.task_keys import enclosing_actions
 from preflight_tui.views.wording import pluralize
 
 

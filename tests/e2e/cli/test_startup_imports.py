@@ -17,11 +17,13 @@ UNUSED_MODULES = (
     "html",
     "pickle",
     "tarfile",
+    "preflight.plugins.requirements",
     "preflight.plugins.session",
     "preflight.plugins.rpc.messages",
     "preflight.project.inventory.ansible_file",
     "preflight.project.inventory.csv_hosts",
     "preflight.run.rollout.driver",
+    "preflight_tui.views.grid",
 )
 REPORT_IMPORTS = f"""
 import sys
