@@ -23,11 +23,10 @@ Summary = dict[tuple[str, str], str]
 
 
 class ChangeGate:
-    """The changes that one task is allowed, by item. ``runs_programs`` describes its module."""
+    """The changes that one task is allowed, by item."""
 
-    def __init__(self, target: TargetReview, *, runs_programs: bool) -> None:
+    def __init__(self, target: TargetReview) -> None:
         self._target = target
-        self._runs_programs = runs_programs
         self._allowed: dict[int, Summary] = {}
         self._after_other_items: set[int] = set()
         self.losses: dict[str, str] = {}
@@ -45,7 +44,13 @@ class ChangeGate:
             self._after_other_items.add(index)
 
     def authorize(
-        self, index: int, check: CheckResult, losses: Mapping[str, str], *, after_failure: bool
+        self,
+        index: int,
+        check: CheckResult,
+        losses: Mapping[str, str],
+        *,
+        after_failure: bool,
+        runs_programs: bool,
     ) -> None:
         """Raise :class:`ReviewError` unless the item may make the changes in ``check``.
 
@@ -54,7 +59,8 @@ class ChangeGate:
         - The item follows one that overlaps it, and is no edit. Its diff could not be foreseen, so
           any is accepted, even if someone else has just caused it.
         - It is an edit, and finds exactly the content that this run left.
-        - After a failed attempt, an allowed change starts from another value.
+        - After a failed attempt, an allowed change starts from another value, if the module
+          ``runs_programs`` or has made a part of the change.
         """
         for name in check.collateral:
             if name not in self.collateral and name not in self._target.created:
@@ -64,7 +70,9 @@ class ChangeGate:
             self._after_other_items.discard(index)  # a further attempt must find the same
             self._allowed[index] = found
             self.losses.update(losses)
-        if path := self._new_change(index, found, after_failure=after_failure):
+        if path := self._new_change(
+            index, found, after_failure=after_failure, runs_programs=runs_programs
+        ):
             raise not_as_reviewed(f"{path} needs a change that the review did not show")
         for path, stamp in losses.items():
             if self.losses.get(path) != stamp:
@@ -74,7 +82,9 @@ class ChangeGate:
         changes = [*check.changes, *check.implied]
         self._target.created.update(change.path for change in changes if change.before is None)
 
-    def _new_change(self, index: int, found: Summary, *, after_failure: bool) -> str:
+    def _new_change(
+        self, index: int, found: Summary, *, after_failure: bool, runs_programs: bool
+    ) -> str:
         """Return the path of a change that was not allowed, or ""."""
         allowed = self._allowed.get(index, {})
         done = {path for path, _ in allowed} - {path for path, _ in found}
@@ -82,7 +92,7 @@ class ChangeGate:
             if allowed.get((path, after)) == before:
                 continue
             # A failed attempt may leave a service failed, or a new file without its owner.
-            may_be_own_work = self._runs_programs or ATTRIBUTE.sub("", path) in done
+            may_be_own_work = runs_programs or ATTRIBUTE.sub("", path) in done
             if not (after_failure and may_be_own_work and (path, after) in allowed):
                 return path or "the target"
         return ""

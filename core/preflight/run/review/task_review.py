@@ -80,7 +80,7 @@ class TaskReview:
         # What the operator approved. The text is empty if the task could not be bound.
         self._approval = review.approval(context.target.name, self._key) if review else None
         self._expected = Fingerprint.parse(self._approval or "")
-        self._gate = ChangeGate(target, runs_programs=inputs.effects({}).reach != "declared")
+        self._gate = ChangeGate(target)
         self._old: OldApproval | None = None
         if review is not None and self._approval is not None and not self._is_current:
             self._old = OldApproval(review, self._approval, inputs, context.mask)
@@ -224,7 +224,7 @@ class TaskReview:
 
     def finish(self, status: Status, reason: str, name: str) -> None:
         """Record the task's outcome for the later tasks of its target."""
-        target, effects = self._target, self._findings.effects
+        target = self._target
         if not self._context.dry_run:
             target.wait_watch.discard(self._key)
             if reason in (Reason.NOT_APPROVED, Reason.NOT_AS_REVIEWED):
@@ -233,6 +233,7 @@ class TaskReview:
                 self._findings.add_unchecked_effects()  # a dependent is skipped before its check
                 target.note_refusal(self._key, self._findings.effects)
             return
+        effects = self._findings.effects
         if self._inputs.module.only_waits:
             effects = Effects()  # it changes nothing, so it leaves nothing unknown
         would_change = status in ("changed", "ignored") and not self._inputs.spec.read_only
@@ -262,7 +263,10 @@ class TaskReview:
             return
         else:
             self._gate.collateral.update(check.collateral)  # part of the diff
-        self._gate.authorize(index, check, losses, after_failure=ctx.after_failure)
+        runs_programs = self._inputs.effects({}).reach != "declared"
+        self._gate.authorize(
+            index, check, losses, after_failure=ctx.after_failure, runs_programs=runs_programs
+        )
 
     def verify_source(self, name: str, path: Path) -> None:
         """Raise :class:`ReviewError` if a source differs from the one that was bound."""

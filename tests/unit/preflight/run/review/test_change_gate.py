@@ -15,9 +15,9 @@ def check(*changes, **fields):
 
 
 def authorize(first, then, target=None, *, runs_programs=False, after_failure=False):
-    gate = ChangeGate(target or TargetReview(), runs_programs=runs_programs)
+    gate = ChangeGate(target or TargetReview())
     gate.record(0, first, provisional=False)
-    gate.authorize(0, then, {}, after_failure=after_failure)
+    gate.authorize(0, then, {}, after_failure=after_failure, runs_programs=runs_programs)
 
 
 def test_conflicting_package_is_removed_only_if_this_run_installed_it():
@@ -70,9 +70,15 @@ def test_change_without_a_diff_is_bound_by_its_message():
 def test_item_after_an_overlapping_one_is_trusted_once_unless_it_is_an_edit(is_edit):
     content = FileContent(b"old")
     edit = FileForecast(("a",), leaves=content, found=content) if is_edit else None
-    gate = ChangeGate(TargetReview(), runs_programs=False)
+    gate = ChangeGate(TargetReview())
     gate.record(0, check(("/a", "old", "new"), forecast=edit), provisional=True)
     if not is_edit:
-        gate.authorize(0, check(("/a", "by the earlier item", "new")), {}, after_failure=False)
+        gate.authorize(
+            0,
+            check(("/a", "by the earlier item", "new")),
+            {},
+            after_failure=False,
+            runs_programs=False,
+        )
     with pytest.raises(ReviewError):
-        gate.authorize(0, check(("/a", "mine", "new")), {}, after_failure=True)
+        gate.authorize(0, check(("/a", "mine", "new")), {}, after_failure=True, runs_programs=False)
