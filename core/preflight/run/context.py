@@ -25,7 +25,7 @@ from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
-from preflight.run.state.model import PartialApply
+from preflight.run.state.model import UnfinishedWork
 
 EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""
@@ -94,12 +94,8 @@ class StateStore(Protocol):
         """After :meth:`adopt`, return the digests of the due items, unless all of them are due."""
         ...
 
-    async def unfinished(self, target: str) -> dict[str, PartialApply]:
-        """Return the guarded tasks that earlier runs left half applied."""
-        ...
-
-    async def lost_commands(self, target: str) -> dict[str, list[str]]:
-        """Return the operation ids of the commands that may still be running, by task."""
+    async def unfinished(self, target: str) -> UnfinishedWork:
+        """Return what earlier runs have left half applied or running."""
         ...
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache, partial
 from typing import Literal, NamedTuple, cast
 
 from preflight.engine.preparation import Prepared
-from preflight.engine.run_config import basis_digests, module_inputs
+from preflight.engine.run_config import basis_digests, module_inputs, task_definitions
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.events import Basis
 from preflight.events.masking import Secrets
@@ -22,7 +23,7 @@ from preflight.run.state.digests import CONTENT_SUFFIX, Digests, read_key
 from preflight.run.state.files import StatePaths, read_state
 from preflight.run.state.model import PlaybookState, TaskState
 from preflight.run.state.old_formats import UNKNOWN
-from preflight.run.state.other_playbooks import OtherState
+from preflight.run.state.removed_tasks import each_once, removed_from_import
 from preflight.run.state.triggers import Handlers
 
 Verdict = Literal["new", "changed", "unfinished", "same", "removed"]
@@ -37,12 +38,6 @@ class TaskComparison(NamedTuple):
     module: str
     params: Sequence[str] = ()
     before: TaskState | None = None
-
-
-def qualified_name(key: str, name: str) -> str:
-    """Prefix a task's name with its enclosing actions, which often share task names."""
-    actions, slash, _ = key.rpartition("/")
-    return f"{actions}{slash}{name}"
 
 
 def load_states(
@@ -73,6 +68,8 @@ async def diff_states(
     handlers = Handlers(playbook.tasks, digests)
     other_playbooks = prepared.other_playbooks(digests)
     bases = basis_digests(prepared, digests)
+    tasks = {task.key: task for task in playbook.tasks}
+    definitions = cache(partial(task_definitions, prepared, digests))
     secrets = Secrets()
     prepared.vault.mask_with(secrets.add)
     comparisons: dict[str, list[TaskComparison]] = {}
@@ -87,9 +84,11 @@ async def diff_states(
                 stored |= state.tasks
                 due |= owed_tasks(state, handlers)
                 due_items |= owed_items(state, handlers)
-        others = list(other_playbooks.states(target, only_unfinished=False))
-        removed = _removed_tasks(plan, stored, others)
-        for other in others:
+        keys = {task.key for task in plan.tasks}
+        removed = [{key: before for key, before in stored.items() if key not in keys}]
+        imports = other_playbooks.imported_states(target)
+        removed += [removed_from_import(other, tasks, definitions) for other in imports]
+        for other in other_playbooks.states(target, only_unfinished=False):
             owed = owed_tasks(other.state, other.handlers)
             their_items = owed_items(other.state, other.handlers)
             for theirs, ours in other.same_tasks.items():
@@ -121,34 +120,9 @@ async def diff_states(
                 rows.append(row._replace(verdict="unfinished") if is_owed else row)
         rows += [
             TaskComparison("removed", key, before.name, before.module, (), before)
-            for key, before in removed
+            for key, before in sorted(each_once(removed), key=lambda entry: entry[0])
         ]
     return comparisons
-
-
-def _removed_tasks(
-    plan: TargetPlan, stored: Mapping[str, TaskState], others: Sequence[OtherState]
-) -> list[tuple[str, TaskState]]:
-    """Return the tasks that were applied with the playbook or with an import, and are now gone.
-
-    An apply forgets such tasks only in its own state. So those of an import are left out once all
-    of the playbook has been applied after them.
-    """
-    keys = {task.key for task in plan.tasks}
-    removed = [(key, before) for key, before in stored.items() if key not in keys]
-    regular = (task.key for task in plan.tasks if not task.on_change)
-    applied_at = min((stored[key].at for key in regular if key in stored), default="")
-    # A task with a name of its own may only have moved to another file.
-    named = [(task.key, task) for task in plan.tasks if task.name != task.module]
-    for other in others:
-        if not other.is_imported:
-            continue
-        known = {(qualified_name(key, task.name), task.module) for key, task in (*named, *removed)}
-        for key, before in other.state.tasks.items():
-            is_known = (qualified_name(key, before.name), before.module) in known
-            if key not in other.task_keys and before.at > applied_at and not is_known:
-                removed.append((key, before))
-    return sorted(removed, key=lambda entry: entry[0])
 
 
 def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> Scopes:

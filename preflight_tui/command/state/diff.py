@@ -8,8 +8,9 @@ from msgspec import structs
 
 from preflight.engine.queries import gather_facts
 from preflight.errors import PreflightError
+from preflight.run.state.removed_tasks import qualified_name
 from preflight.secrets.hosts import resolve_credentials
-from preflight.status.state_diff import TaskComparison, diff_states, qualified_name
+from preflight.status.state_diff import TaskComparison, diff_states
 from preflight_tui.command.shared.flags import (
     DEFAULT_CONCURRENCY,
     add_output_flags,

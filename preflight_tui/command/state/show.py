@@ -8,7 +8,8 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project, select
 from preflight.run.state.files import read_target_name, state_paths
-from preflight.status.state_diff import load_states, qualified_name
+from preflight.run.state.removed_tasks import qualified_name
+from preflight.status.state_diff import load_states
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_state_flag,

@@ -30,7 +30,6 @@ Method: TypeAlias = Literal[
     "adopt",
     "due_items",
     "unfinished",
-    "lost_commands",
 ]
 
 

@@ -159,8 +159,6 @@ class RemoteTargetRun(TargetRun):
                 return await state.adopt(self._name, call.task)
             case "unfinished" if state:
                 return await state.unfinished(self._name)
-            case "lost_commands" if state:
-                return await state.lost_commands(self._name)
             case _:
                 return None
 

@@ -44,7 +44,7 @@ from preflight.plugins.trace import WireTrace
 from preflight.run.scheduling.barriers import Stage
 from preflight.run.scheduling.content import Content
 from preflight.run.scheduling.limiter import Slot
-from preflight.run.state.model import PartialApply
+from preflight.run.state.model import UnfinishedWork
 from preflight.run.target.target_run import TargetRun
 from preflight.system.processes import kill_all
 
@@ -160,11 +160,8 @@ class _MainProcess:
     async def due_items(self, target: str, handler: str) -> list[str]:
         return cast("list[str]", await self.call("due_items", target, handler))
 
-    async def unfinished(self, target: str) -> dict[str, PartialApply]:
-        return msgspec.convert(await self.call("unfinished", target), dict[str, PartialApply])
-
-    async def lost_commands(self, target: str) -> dict[str, list[str]]:
-        return msgspec.convert(await self.call("lost_commands", target), dict[str, list[str]])
+    async def unfinished(self, target: str) -> UnfinishedWork:
+        return msgspec.convert(await self.call("unfinished", target), UnfinishedWork)
 
 
 def _call_with_items(

@@ -27,6 +27,16 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     incomplete_paths: list[str] | None = None
 
 
+class UnfinishedWork(msgspec.Struct, frozen=True, kw_only=True):
+    """What earlier runs have left on a target, by task.
+
+    ``lost_commands`` holds the operation ids of the commands that may still be running.
+    """
+
+    half_applied: dict[str, PartialApply] = {}
+    lost_commands: dict[str, list[str]] = {}
+
+
 class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The last result of a task. ``given`` holds the digests of its params and sources.
 

@@ -5,7 +5,8 @@ belongs to the target and the task: whichever playbook has that task finishes it
 
 Two playbooks have the *same task* on a target if both get it from the same place in one file, and
 give the same values to the variables that it uses. To tell, the other playbook is loaded as it is
-today, so nothing about this is stored. A run loads it only if its state has unfinished work.
+today, so nothing about this is stored. A run loads it only if its state has unfinished work, or if
+the run's playbook imports it (``removed_tasks.py``).
 
 All state files of a target are in one folder, and share its lock. A run takes work over by saving
 it in its own file first, and then removing it from the other, so a crash cannot lose it.
@@ -74,7 +75,6 @@ class OtherState(NamedTuple):
     state: PlaybookState
     handlers: Handlers
     task_keys: Collection[str]
-    is_imported: bool
     our_keys: Mapping[str, str]
     same_tasks: Mapping[str, str]
 
@@ -122,6 +122,11 @@ class OtherState(NamedTuple):
         }
         write_state(self.path, replace(self.state, tasks=tasks, in_progress=in_progress))
 
+    def forget(self, keys: Collection[str]) -> None:
+        """Remove the results of some tasks, by its own keys, under the same lock."""
+        tasks = {key: task for key, task in self.state.tasks.items() if key not in keys}
+        write_state(self.path, replace(self.state, tasks=tasks))
+
     def _triggers(self, is_alive: IsAlive) -> Iterator[Trigger]:
         """Yield all triggers. Those without a live owner are released, under today's keys."""
         for trigger in self.state.pending_triggers():
@@ -166,11 +171,27 @@ class OtherPlaybooks:
 
     def states(self, target: str, *, only_unfinished: bool = True) -> Iterator[OtherState]:
         """Yield the states of the playbooks that share a file with this one."""
+        return self._states(target, self._stored(target), only_unfinished=only_unfinished)
+
+    def imported_states(self, target: str) -> Iterator[OtherState]:
+        """Yield the states of the playbooks that this one imports."""
+        imported = {
+            name: path
+            for name, path in self._stored(target).items()
+            if os.path.realpath(self._project.folder / name) in self._files
+        }
+        return self._states(target, imported, only_unfinished=False)
+
+    def _stored(self, target: str) -> dict[str, Path]:
         if self._paths.file is not None or not self._playbook.files:  # --state-file, or a bundle
-            return
-        for name, path in self._paths.stored_playbooks(target).items():
-            if name == self._name:
-                continue
+            return {}
+        stored = self._paths.stored_playbooks(target)
+        return {name: path for name, path in stored.items() if name != self._name}
+
+    def _states(
+        self, target: str, paths: Mapping[str, Path], *, only_unfinished: bool
+    ) -> Iterator[OtherState]:
+        for name, path in paths.items():
             try:
                 state = read_state(path, target, self._digests)
             except ConfigError:  # `status` and that playbook's own runs report it
@@ -178,8 +199,12 @@ class OtherPlaybooks:
             if only_unfinished and not (state.pending_triggers() or state.half_applied()):
                 continue
             other = self._other(name)
-            if other is not None and not set(other.files).isdisjoint(self._own.files):
+            if other is not None and not self._files.isdisjoint(other.files):
                 yield self._match(other, self._hosts[target], path, state)
+
+    @cached_property
+    def _files(self) -> set[str]:
+        return {os.path.realpath(file.path) for file in self._playbook.files}
 
     @cached_property
     def _own(self) -> _Loaded:
@@ -203,7 +228,6 @@ class OtherPlaybooks:
             state=state,
             handlers=other.handlers,
             task_keys=other.places.keys(),
-            is_imported=other.files[-1] in self._own.files,
             our_keys={key: task.key for key, task in shared.items()},
             same_tasks={
                 key: task.key

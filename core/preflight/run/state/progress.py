@@ -50,6 +50,7 @@ class TargetProgress(msgspec.Struct):
     applying: set[str] = set()
     """The tasks that have begun their change."""
     warnings: set[str] = set()
+    has_forgotten_removed_tasks: bool = False
     finished: bool = False
 
     triggers: set[tuple[str, str]] = set()

@@ -47,10 +47,22 @@ from preflight.interfaces.effects import GuardPath
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import CONTENT_SUFFIX, Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
-from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
+from preflight.run.state.model import (
+    PartialApply,
+    PlaybookState,
+    TaskState,
+    Trigger,
+    UnfinishedWork,
+)
 from preflight.run.state.other_playbooks import OtherPlaybooks, OtherState
 from preflight.run.state.progress import Backlog, TargetProgress
-from preflight.run.state.removed_tasks import removal_warnings
+from preflight.run.state.removed_tasks import (
+    Definitions,
+    each_once,
+    removal_warning,
+    removed_from_import,
+    removed_from_playbook,
+)
 from preflight.run.state.triggers import Handlers
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
@@ -93,7 +105,7 @@ class StateRecorder:
         read_only: bool,
         key_problem: str = "",
         others: OtherPlaybooks | None = None,
-        definitions: Callable[[], Mapping[str, str]] | None = None,
+        definitions: Definitions | None = None,
     ) -> None:
         self._paths = paths
         self._playbook = playbook
@@ -130,13 +142,17 @@ class StateRecorder:
             self._save(event.target)
             del self._progress[event.target]
 
-    async def unfinished(self, target: str) -> dict[str, PartialApply]:
-        """Return the guarded tasks that earlier runs left half applied."""
-        if not self._guard_paths:
-            return {}
+    async def unfinished(self, target: str) -> UnfinishedWork:
+        """Return what earlier runs have left half applied or running."""
         try:
             state = self._read(target)
         except ConfigError:  # reported when the state is saved
+            return UnfinishedWork()
+        lost = {key: task.lost_commands for key, task in state.tasks.items() if task.lost_commands}
+        return UnfinishedWork(half_applied=self._half_applied(target, state), lost_commands=lost)
+
+    def _half_applied(self, target: str, state: PlaybookState) -> dict[str, PartialApply]:
+        if not self._guard_paths:
             return {}
         progress = self._progress[target]
         progress.inherited = {}
@@ -179,14 +195,6 @@ class StateRecorder:
             progress.due_items.setdefault(task, Backlog()).current.update(items)
         if paths:
             progress.half_made.setdefault(task, Backlog()).current.update(paths)
-
-    async def lost_commands(self, target: str) -> dict[str, list[str]]:
-        """Return the operation ids of the commands that may still be running, by task."""
-        try:
-            tasks = self._read(target).tasks
-        except ConfigError:  # reported when the state is saved
-            return {}
-        return {key: task.lost_commands for key, task in tasks.items() if task.lost_commands}
 
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
@@ -378,10 +386,6 @@ class StateRecorder:
             with lock_state(path):
                 stored = self._read(target)
                 foreign, warnings = self._foreign_triggers(stored)
-                if self._definitions is not None:
-                    warnings += removal_warnings(
-                        self._playbook, stored.tasks, self._tasks, self._definitions
-                    )
                 previous_holders: list[OtherState] = []
                 if handler_to_adopt:
                     for other in self._other_states(target):
@@ -397,11 +401,26 @@ class StateRecorder:
                     for other in self._other_states(target):
                         other.remove_half_applied(taken, self._is_alive)
                     progress.stored_elsewhere.difference_update(taken)
+                if not progress.has_forgotten_removed_tasks:
+                    warnings += self._forget_removed_tasks(target, stored)
+                    progress.has_forgotten_removed_tasks = True
         except OSError as exc:
             return _WriteOutcome(problem=f"{path}: {exc.strerror}")
         except ConfigError as exc:
             return _WriteOutcome(problem=str(exc))
         return _WriteOutcome(warnings=warnings)
+
+    def _forget_removed_tasks(self, target: str, stored: PlaybookState) -> list[str]:
+        """Drop them from the imports' states. Return a warning with those of ``stored`` too."""
+        if self._definitions is None:
+            return []
+        removed = [removed_from_playbook(stored.tasks, self._tasks, self._definitions)]
+        if self._others is not None:
+            for other in self._others.imported_states(target):
+                if tasks := removed_from_import(other, self._tasks, self._definitions):
+                    other.forget(tasks)
+                    removed.append(tasks)
+        return [removal_warning(self._playbook, each_once(removed))] if any(removed) else []
 
     def _merge(
         self, stored: PlaybookState, progress: TargetProgress, foreign: set[Trigger]

@@ -44,7 +44,7 @@ from preflight.run.review.target_review import TargetReview
 from preflight.run.scheduling.barriers import BarrierGroup, Stage
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.scheduling.offline_targets import connect_when_online
-from preflight.run.state.model import PartialApply
+from preflight.run.state.model import PartialApply, UnfinishedWork
 from preflight.run.target.background import BackgroundTasks
 from preflight.run.target.content import describe_content, source_digests
 from preflight.run.target.custom_facts import collect_facts
@@ -346,9 +346,9 @@ class TargetRun:
         unapplied: set[Touch] = set()
         prefetcher = CheckPrefetcher(target_context, self._plan)
         target_context.results.update(absent_results(self._plan.tasks, self._plan.earlier_statuses))
-        unfinished = await self._unfinished_tasks(target_context)
         state = target_context.state
-        lost_commands = await state.lost_commands(self._name) if state else {}
+        stored = await state.unfinished(self._name) if state else UnfinishedWork()
+        unfinished = self._half_applied_by_retried_run() | stored.half_applied
         target_review = TargetReview()
         await rehearse(self._plan, target_context, target_review, unfinished, self._adopt_triggers)
 
@@ -364,7 +364,7 @@ class TargetRun:
                 check=check,
                 unapplied=unapplied,
                 earlier=unfinished.get(spec.key),
-                lost_commands=lost_commands.get(spec.key, ()),
+                lost_commands=stored.lost_commands.get(spec.key, ()),
                 target_review=target_review,
             )
             status = self._skip_if_blocked(task_run, spec)
@@ -408,15 +408,11 @@ class TargetRun:
                 for index, spec in enumerate(self._plan.tasks):
                     await background.run(spec, partial(run, index, spec))
 
-    async def _unfinished_tasks(self, context: TargetContext) -> dict[str, PartialApply]:
-        """Return the tasks left half applied, according to the state or to the retried run."""
-        retried = {
+    def _half_applied_by_retried_run(self) -> dict[str, PartialApply]:
+        return {
             key: PartialApply(creates="", finished_items=items)
             for key, items in self._plan.unfinished.items()
         }
-        if context.state is None or not context.state.tracked_tasks:
-            return retried
-        return retried | await context.state.unfinished(self._name)
 
     async def _adopt_triggers(self, spec: TaskSpec, context: TargetContext) -> TargetContext:
         """Note whether a handler is due, and add its earlier causes to the results it reads."""

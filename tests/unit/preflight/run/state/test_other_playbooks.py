@@ -7,7 +7,7 @@ import pytest
 
 from preflight.engine import Engine
 from preflight.engine.preparation import prepare
-from preflight.events import TaskFinished
+from preflight.events import Diagnostic, TaskFinished
 from preflight.request import Request
 from preflight.run.state import files, other_playbooks
 from preflight.status.state_diff import diff_states
@@ -44,11 +44,12 @@ class Museum:
         return prepare(Request(playbook=self.folder / f"{name}.yml", folder=self.folder, **options))
 
     async def apply(self, name, **options):
-        """Return the status of each task."""
+        """Return the status of each task, and keep the warnings."""
         events = []
         async with Engine(self.prepare(name, **options)) as engine:
             engine.add_sink(events.append)
             await engine.run()
+        self.warnings = [event.summary for event in events if isinstance(event, Diagnostic)]
         return {event.task: event.status for event in events if isinstance(event, TaskFinished)}
 
     async def diff(self, name):
@@ -193,8 +194,35 @@ async def test_diff_lists_a_task_that_left_an_import_once_until_the_next_apply(m
         await museum.apply(name)
     museum.write("players", CONF, vars=VARS)
     assert await museum.diff("site") == [("extra", "removed")]
+    await museum.apply("site", dry_run=True)
+    assert museum.warnings == []
     await museum.apply("site")
+    (warning,) = museum.warnings
+    assert warning.startswith("no longer in site.yml: 'extra'.")
     assert await museum.diff("site") == []
+    for name in ("site", "players"):
+        await museum.apply(name)
+        assert museum.warnings == []
+
+
+async def test_task_that_left_an_import_is_not_mistaken_for_one_of_the_importer(museum):
+    museum.write("players", CONF, {"file": {"dest": "theirs", "content": ""}}, vars=VARS)
+    ours = {"file": {"dest": "ours", "content": ""}, "tags": ["ours"]}
+    museum.write("site", ours, imports=["players.yml"])
+    await museum.apply("players")
+    await museum.apply("site", tags=["ours"])
+    museum.write("players", CONF, vars=VARS)
+    await museum.apply("site")
+    (warning,) = museum.warnings
+    assert warning.startswith("no longer in site.yml: 'file'.")
+
+
+async def test_task_that_was_renamed_in_an_import_is_not_removed(museum):
+    museum.write("players", CONF, vars=VARS)
+    await museum.apply("players")
+    museum.write("players", CONF | {"name": "volume"}, vars=VARS)
+    await museum.apply("site")
+    assert (museum.warnings, await museum.diff("site")) == ([], [])
 
 
 async def test_diff_does_not_call_a_task_removed_that_moved_to_the_importer(museum):
@@ -202,6 +230,8 @@ async def test_diff_does_not_call_a_task_removed_that_moved_to_the_importer(muse
     museum.write("players", vars=VARS)
     museum.write("site", CONF, RESTART, imports=["players.yml"])
     assert await museum.diff("site") == [("conf", "new")]
+    await museum.apply("site")
+    assert museum.warnings == []
 
 
 @pytest.mark.parametrize("seed", range(4))

@@ -89,7 +89,7 @@ class Run:
         return await self.recorder.adopt("pc", handler) is not None
 
     async def unfinished(self):
-        return await self.recorder.unfinished("pc")
+        return (await self.recorder.unfinished("pc")).half_applied
 
     @property
     def stored_due(self):
