@@ -366,3 +366,8 @@ def test_a_secret_of_several_lines_is_not_taken_for_any_text_with_its_markers() 
 
 def test_a_written_backslash_does_not_make_a_secret_one_of_several_lines() -> None:
     assert secrets(r"domain\new-user-pin").mask(r"as domain\new") == f"as {MASK}"
+
+
+def test_a_short_secret_is_masked_if_many_others_begin_and_end_with_it() -> None:
+    others = [f"same-key{number:02}same-key" for number in range(12)]
+    assert secrets(*others, "same-key").mask("zsame-keyz") == f"z{MASK}z"

@@ -288,3 +288,19 @@ async def test_each_source_of_a_waiting_loop_is_bound_beside_a_shared_one(site, 
     review = await approved(site, {"ask": ASK, "copy": loop})
     films[1].write_text(content)
     assert (await site.run(review=review)).code == code
+
+
+async def test_plugin_does_not_get_a_source_that_has_changed_since_its_check_began(site):
+    overwrite = f"Path({str(site.root)!r}, 'go').exists() and Path(args['source']).write_text('x')"
+    task = install_plugin(site, check=overwrite, apply=f"Path({str(site.root)!r}, 'ran').touch()")
+    review = await approved(site, {"copy": task})
+    site.write("go", "")
+    assert ((await site.run(review=review)).code, site.read("ran")) == (3, None)
+
+
+async def test_plugin_may_change_a_file_that_is_not_its_source(site, monkeypatch):
+    monkeypatch.chdir(site.folder)  # where the plugin starts
+    install_plugin(site, apply="Path(args['ledger']).write_text('other')")
+    task = {"module": "copy", "params": {"ledger": "film"}}
+    assert (await site.run(review=await approved(site, {"copy": task}))).code == 0
+    assert (site.folder / "film").read_text() == "other"

@@ -634,9 +634,15 @@ async def test_file_of_an_item_that_a_later_result_enables_is_compared(site):
 
 
 async def test_edits_of_one_file_in_a_loop_are_shown_without_a_caveat(site):
-    site.write("conf", "")
+    site.write("conf", "a\n")
     line = {"file_line": {"path": at("conf"), "line": "{{ item }}"}}
-    site.playbook({"edit": {"for_each": ["a", "b", "a"], **line}})
+    site.playbook({"edit": {"for_each": ["a", "b", "b"], **line}})
     items = [event for event in (await site.check()).events if isinstance(event, ItemFinished)]
-    assert [item.status for item in items] == ["changed", "changed", "ok"]
+    assert [item.status for item in items] == ["ok", "changed", "ok"]
     assert "unless an earlier item" not in str(items)
+
+
+async def test_task_in_order_that_waits_for_nothing_has_no_outlook(site):
+    site.write("a", "new\n")
+    site.playbook({"write": write("a")})
+    assert (await site.check()).tasks["write"].outlook is None
