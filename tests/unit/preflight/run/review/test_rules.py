@@ -5,6 +5,7 @@ import os
 import pytest
 
 from preflight.events import ItemFinished, TaskFinished, TaskStarted
+from preflight.plan.review import Fingerprint
 from preflight.run.review import forecast
 from preflight.run.task import retries
 from preflight_tui.views import review_text
@@ -631,6 +632,21 @@ async def test_file_of_an_item_that_a_later_result_enables_is_compared(site):
     review = await approved(site, {"write": write("a"), "look": look, "notes": notes})
     site.write("c", "mine")
     assert ((await site.run(review=review)).code, site.read("c")) == (3, "mine")
+
+
+async def test_item_that_a_later_result_enables_is_applied(site):
+    look = {"register": "it", "stat": {"path": at("a")}}
+    notes = {"for_each": ["b", "c"], "when": "item == 'b' or it.exists", **write("{{ item }}")}
+    review = await approved(site, {"write": write("a"), "look": look, "notes": notes})
+    assert (await site.run(review=review)).code == 0
+    assert site.read("c") is not None
+
+
+async def test_item_that_the_review_skipped_is_not_approved_because_its_task_waits(site):
+    notes = {"for_each": ["b", "c"], "when": "item == 'b'", **write("{{ item }}")}
+    site.playbook({"unpack": run("touch b"), "notes": notes})
+    fingerprint = Fingerprint.parse((await site.check()).tasks["notes"].difference)
+    assert (fingerprint.waits, fingerprint.unchecked) == (True, 0)
 
 
 async def test_edits_of_one_file_in_a_loop_are_shown_without_a_caveat(site):
