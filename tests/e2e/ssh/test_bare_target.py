@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import TargetError
-from tests.support.bare import bare_path, needs_busybox
+from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.ssh_fixtures import Servers, ssh_target
 from tests.support.sshd import Sshd, accounts_skip_reason
 from tests.support.waiting import default_timeout
@@ -48,9 +48,19 @@ async def test_a_large_file_is_read_with_or_without_dd(servers, folder, tools):
         assert await target.get_file(str(folder / "f")) == data
 
 
+async def test_a_stream_starts_even_if_its_command_arrives_in_pieces(servers, folder):
+    data = os.urandom(300_000)
+    path = bare_path(folder / "bin", own={"dd": f"exec {BUSYBOX} dd bs=100 count=1"})
+    server = servers.isolated(f"SetEnv PATH={path}")
+    async with default_timeout(), ssh_target(server, "root") as target:
+        await target.put_file(str(folder / "f"), data)
+    assert (folder / "f").read_bytes() == data
+
+
 async def test_a_read_error_is_not_taken_for_the_end_of_a_large_file(servers, folder):
     (folder / "f").write_bytes(bytes(1_200_000))
-    path = bare_path(folder / "bin", own={"dd": "echo part; exit 1"})
+    fails_on_files = f'[ -f /dev/stdin ] || exec {BUSYBOX} dd "$@"; echo part; exit 1'
+    path = bare_path(folder / "bin", own={"dd": fails_on_files})
     server = servers.isolated(f"SetEnv PATH={path}")
     async with default_timeout(), ssh_target(server, "root") as target:
         with pytest.raises(TargetError, match=r"can't read .*: Input/output error"):

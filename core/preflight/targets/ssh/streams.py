@@ -38,7 +38,9 @@ from preflight.targets.ssh.connection import (
 )
 from preflight.targets.transfer import Download
 
-_EVAL_LINE = 'IFS= read -r line; eval "$line"'  # keeps the command away from the login shell
+# Keeps the command away from the login shell. read takes a system call for each byte, so it only
+# finishes what dd has left: the newline, or more after a short read or on a target without dd.
+_EVAL_LINE = 'start=$(dd bs={length} count=1 2>/dev/null); IFS= read -r line; eval "$start$line"'
 _BLOCK_BYTES = 256 * 1024  # eight blocks fill OpenSSH's window of 2 MiB for a channel
 _MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024  # in flight
 _OUTPUT_BYTES = 4096
@@ -106,7 +108,7 @@ class StreamSender:
     async def _send(self, line: str, stdin: Generator[bytes], connection: Connection) -> None:
         stderr = LineReader("err", None, _OUTPUT_BYTES)
         with closing(Channel(self._on_stdout, stderr.feed)) as channel:
-            await _open(channel, connection, self._become)
+            await _open(channel, connection, self._become, line)
             if not await self._is_ready():
                 return
             channel.write(f"{line}\n".encode())
@@ -177,8 +179,9 @@ class StreamReceiver:
         # asyncssh renews a window only when half of it is used up.
         channel = Channel(stdout.feed, stderr.feed, on_close, window_bytes=2 * _MAX_DOWNLOAD_BYTES)
         with closing(channel):
-            await _open(channel, connection, self._become)
-            channel.write(f"{script_line(READ_BLOCKS, {**self._env, 'TOKEN': token})}\n".encode())
+            line = script_line(READ_BLOCKS, {**self._env, "TOKEN": token})
+            await _open(channel, connection, self._become, line)
+            channel.write(f"{line}\n".encode())
             login_output = await self._next_block()
             if login_output is not None and await self._receive(channel):
                 return
@@ -213,12 +216,13 @@ class StreamReceiver:
         self._pieces.clear()
 
 
-async def _open(channel: Channel, connection: Connection, become: Become | None) -> None:
-    """Start a shell that runs the first line of its input."""
+async def _open(channel: Channel, connection: Connection, become: Become | None, line: str) -> None:
+    """Start a shell that runs the first line of its input, which has to be ``line``."""
+    script = _EVAL_LINE.format(length=len(line))
     if become is None:
-        await channel.open(connection, f"exec /bin/sh -c '{_EVAL_LINE}'")
+        await channel.open(connection, f"exec /bin/sh -c '{script}'")
     else:
-        await channel.open_with_sudo(connection, become, _EVAL_LINE)
+        await channel.open_with_sudo(connection, become, script)
 
 
 def _stall_error() -> TargetUnreachable:
