@@ -168,6 +168,15 @@ def test_a_secret_in_a_reason_is_masked(site):
 
 
 @pytest.mark.slow
+def test_status_says_that_a_review_was_refused_for_its_health_checks(site):
+    site.playbook(sh("touch made", creates="made"), health=[sh("true")])
+    site.run("check", "site.yml", "--save", "review.json")
+    site.playbook(sh("touch made", creates="made"), health=[sh("test -e made")])
+    site.run("apply", "--reviewed", "review.json", code=3)
+    assert site.read("made") is None
+    assert "site.yml was not as reviewed: check it again" in site.run("status")
+
+
 def test_reviews_and_bundles_evaluate_health(site):
     site.playbook(WRITE, health=[sh("grep -qx {{ wanted }} conf")], vars={"value": 1, "wanted": 2})
     site.run("check", "site.yml", "--save", "review.json")

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from preflight.project.playbook.ad_hoc import ad_hoc_playbook
 from tests.support.command import HEADLESS, environment, preflight
 from tests.support.pty_command import PtyCommand
 from tests.support.site import Site, sh
@@ -108,3 +109,27 @@ def test_only_a_command_without_a_secret_can_be_retried(tmp_path):
     site.run("retry")
     site.run(*start, "test -e hunter2-long", code=1)
     assert "its command contained a secret, and was not kept" in site.run("retry", code=2)
+
+
+def test_params_of_a_plugin_run_are_not_stored_if_they_have_a_secret(tmp_path):
+    site = Site(tmp_path)
+    site.write("token", "hunter2-long\n")
+    params = json.dumps({"path": str(tmp_path / "marker"), "content": "hunter2-long"})
+    plugin = str(Path(__file__).parents[3] / "plugins/preflight-plugin-marker_file")
+    flags = "--apply", "-t", "here", "--secret-var", "pin=@token"
+    shown = site.run("plugin", "run", plugin, "--params", params, *flags)
+    assert site.read("marker") == "hunter2-long"
+    assert "hunter2" not in shown + stored(tmp_path)
+
+
+def test_a_command_of_the_console_is_not_stored_if_it_has_a_secret(tmp_path):
+    """The console writes its playbook into the folder of the run that it shows."""
+    site = Site(tmp_path)
+    site.playbook(sh("true"))
+    site.apply("--run-id", "shown")
+    site.write("token", "hunter2-long\n")
+    text = ad_hoc_playbook([f"echo hunter2-long >{tmp_path}/out"], {False})
+    playbook = site.write(".preflight/runs/shown/command-1.yml", text)
+    shown = site.run("apply", str(playbook), "--target=here", "--secret-var=pin=@token")
+    assert site.read("out") == "hunter2-long\n"
+    assert "hunter2" not in shown + stored(tmp_path)

@@ -22,7 +22,7 @@ from tests.support.waiting import eventually
 
 pytestmark = [needs_busybox, pytest.mark.skipif(not shutil.which("setfacl"), reason="needs acl")]
 
-needs_root = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
+needs_root = pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts")
 
 TOOLS = ("cp", "ln", "chgrp", "find", "stat", "xargs", "dd", "tar", "sha256sum", "date", "rmdir")
 REFUSED = "exit 1"
@@ -198,6 +198,27 @@ async def test_busybox_alone_notices_a_reader_that_comes_during_the_copy(
         with pytest.raises(PreflightError, match="is in use"):
             await writing
         assert (reader.read(), path.read_text(), access(path)) == ("old", "old", (0o640, acl))
+
+
+@needs_root
+def test_busybox_alone_does_not_overwrite_a_file_whose_readers_it_cannot_see(tmp_path):
+    path, nobody = tmp_path / "f", 65534
+    path.write_text("old")
+    set_acl(path, denies=True)
+    bare_path(tmp_path / "bin", *TOOLS, own=NO_ACL_TOOLS)
+    for owned in (tmp_path, path):
+        os.chown(owned, nobody, nobody)
+    # The paths are relative, because that account cannot enter the folders above.
+    env = {"PATH": "bin", "P": "f", "M": "", "T": ".new", "S": "3"}
+    account = {"user": nobody, "group": nobody, "extra_groups": []}
+    with path.open() as reader:
+        command = [BUSYBOX, "sh", "-c", WRITE]
+        result = subprocess.run(
+            command, cwd=tmp_path, env=env, input=b"new", capture_output=True, check=True, **account
+        )
+        assert (reader.read(), path.read_text()) == ("old", "new")
+    (warning,) = access_warnings("f", result.stderr)
+    assert "has lost its ACL" in warning
 
 
 async def test_busybox_alone_keeps_the_new_content_private_until_it_has_the_acl(
