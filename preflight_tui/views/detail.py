@@ -151,7 +151,7 @@ def _idle_status(store: Store, number: int, available: int) -> Part:
         return f"{count} would change", "would"
     if count := cells.count(State.CHANGED) + len(grid.partly_changed(number)):
         return f"{count} changed{health}", "would"
-    return f"in order{health}", "ok"
+    return f"up to date{health}", "ok"
 
 
 def _task_problem(store: Store, number: int, available: int) -> Part | None:

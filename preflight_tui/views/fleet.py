@@ -78,6 +78,7 @@ _CAUSES = {
 # Words of the filter besides the states. Each tests one fact, whatever the target's state is.
 _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "up": lambda status: status.reachable,
+    "up_to_date": lambda status: state_of(status) is State.IN_ORDER,
     "down": lambda status: status.contact == "down",
     "nologin": lambda status: status.contact == "no_login",
     "unseen": lambda status: status.reachable is None,
@@ -120,7 +121,7 @@ def groups_of(status: TargetStatus) -> str:
 
 
 def reason_for(status: TargetStatus, now: float) -> str:
-    """Explain a target's state, and then add whatever else keeps it from being in order."""
+    """Explain a target's state, and then add whatever else keeps it from being up to date."""
     state = state_of(status)
     if status.active_run_waits is not None and state is State.PAUSED:
         return f"the rollout {describe_wait(status.active_run_waits)}"
@@ -200,7 +201,7 @@ def _pending_reasons(status: TargetStatus) -> Iterator[str]:
 
 
 def describe(uncertainty: Uncertainty, now: float) -> str:
-    """Explain why tasks are not known to be in order. Times are local."""
+    """Explain why tasks are not known to be up to date. Times are local."""
     moment = time.localtime(parse_timestamp(uncertainty.at) if uncertainty.at else now)
     is_today = moment[:3] == time.localtime(now)[:3]
     text = _CAUSES[uncertainty.cause].format(

@@ -28,7 +28,7 @@ CHANGED = Outcome("changed", "would", "would")
 WOULD_CHANGE = Outcome("would change", "would", "would")
 DONE = Outcome("done", "ok", "ok")  # whether a script changed anything is not known
 HEALTHY = Outcome("healthy", "ok", "ok")
-IN_ORDER = Outcome("in order", "ok", "ok")
+UP_TO_DATE = Outcome("up to date", "ok", "ok")
 NO_VERDICT = Outcome("without a verdict", "muted", "muted")
 RUNNING_NOW = Outcome("running", "checking", "checking")
 WAITING = Outcome("waiting", "muted", "")
@@ -36,7 +36,7 @@ UNTOUCHED = Outcome("untouched", "muted", "")
 
 _WORST_FIRST = (
     FAILED, UNHEALTHY, UNREACHABLE, REFUSED, UNKNOWN, HEALTH_UNKNOWN, NOT_AS_APPROVED, CANCELLED,
-    CHANGED, WOULD_CHANGE, DONE, HEALTHY, IN_ORDER, NO_VERDICT, RUNNING_NOW, WAITING, UNTOUCHED,
+    CHANGED, WOULD_CHANGE, DONE, HEALTHY, UP_TO_DATE, NO_VERDICT, RUNNING_NOW, WAITING, UNTOUCHED,
 )  # fmt: skip
 
 
@@ -80,4 +80,4 @@ def outcome_of(store: Store, number: int, *, is_over: bool) -> Outcome:
         return DONE
     if State.WOULD_CHANGE in cells:
         return WOULD_CHANGE
-    return CHANGED if State.CHANGED in cells or store.grid.partly_changed(number) else IN_ORDER
+    return CHANGED if State.CHANGED in cells or store.grid.partly_changed(number) else UP_TO_DATE

@@ -124,7 +124,7 @@ class Waves:
         verdicts = [self.after[name].verdict for name in in_order if name in self.after]
         unwell = verdicts.count("unhealthy") + verdicts.count("unknown")
         others = {
-            "in order": len(in_order) - unwell,
+            "up to date": len(in_order) - unwell,
             "left as they are": len(planned.in_order) - len(in_order),
             "up to date but not healthy": unwell,
             "offline": len(planned.offline),
@@ -222,7 +222,7 @@ class Waves:
             for title, names in (
                 ("Left out", others),
                 ("Offline", offline),
-                ("In order", in_order),
+                ("Up to date", in_order),
             ):
                 outside = [target for target in names if target not in self.wave_of]
                 rows += self._section(title, outside, width)

@@ -97,7 +97,7 @@ async def test_an_open_home_screen_follows_the_watcher(tmp_path):
         await ui.sees("1 pending", "1 change: one")
         Path("films").mkdir()
         await asyncio.to_thread(preflight, tmp_path, "watch", "-t", "here")
-        await ui.sees("1 in order")
+        await ui.sees("1 up to date")
 
 
 @pytest.mark.slow
@@ -105,14 +105,14 @@ async def test_a_state_from_before_a_run_is_not_shown_after_it(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
     async with home() as ui:
-        await ui.sees("1 in order")
+        await ui.sees("1 up to date")
         Path("films").rmdir()
         ui.app.start_run(["check", "site.yml"])
         await ui.until(lambda: not ui.app.at_home and ui.app.over)
         ui.app.action_home_screen()
         await ui.pilot.pause()
-        await ui.until(lambda: "in order" in ui.text or "1 pending" in ui.text)
-        assert "in order" not in ui.text
+        await ui.until(lambda: "up to date" in ui.text or "1 pending" in ui.text)
+        assert "up to date" not in ui.text
 
 
 async def test_broken_files_open_at_their_line_and_reload(monkeypatch):

@@ -80,7 +80,7 @@ async def test_slowest_first_order_shows_durations(console: Opener) -> None:
         before = len(scene.lines)
         scene.emit(Diagnostic(level="info", summary="later"), 95)
         await ui.push(scene.lines[before:])
-        await ui.sees("01:35  fetch", "00:02  in order")
+        await ui.sees("01:35  fetch", "00:02  up to date")
 
 
 async def test_check_shows_pending_changes_and_the_review_key(console: Opener) -> None:
@@ -92,7 +92,7 @@ async def test_check_shows_pending_changes_and_the_review_key(console: Opener) -
         scene.end(target, 1, "changed" if target == "pc-1" else "ok")
         scene.close(target)
     async with console(scene.lines, size=(80, 24)) as ui:
-        await ui.sees("✓  ∆   1 would change", "✓  ✓   in order")
+        await ui.sees("✓  ∆   1 would change", "✓  ✓   up to date")
         assert "V review" not in ui.text
         before = len(scene.lines)
         scene.finish(ok=2)

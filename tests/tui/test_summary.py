@@ -64,7 +64,7 @@ async def test_short_terminal_shows_both_result_and_problems(
 ) -> None:
     options = Options(run_id="7f3a", record="/srv/preflight" * 20)
     async with console(failed_run(), live=False, size=(80, 17), options=options, keys=("6",)) as ui:
-        await ui.sees("24 targets", "pc-04, pc-31", "FINISHED WITH FAILURES", "14 in order")
+        await ui.sees("24 targets", "pc-04, pc-31", "FINISHED WITH FAILURES", "14 up to date")
 
 
 async def test_summary_is_copied_in_full(console: Opener, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -73,7 +73,7 @@ async def test_summary_is_copied_in_full(console: Opener, monkeypatch: pytest.Mo
         await ui.sees("Copied 8 lines to the terminal")
         lines = ui.app.clipboard.splitlines()
     assert lines[0] == "site.yml, apply"
-    assert lines[2] == "targets  24 failed, 2 unreachable, 14 in order  12 at a time"
+    assert lines[2] == "targets  24 failed, 2 unreachable, 14 up to date  12 at a time"
     assert lines[-1] == "! pc-04, pc-31  connect            no route to pc-04"
 
 

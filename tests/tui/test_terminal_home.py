@@ -54,7 +54,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         press("2 r", "␣ select")
         press("a Enter", "Apply them")
         press("a", "APPLY", "FINISHED")
-        press("H 1", "applied", "1 in order")
+        press("H 1", "applied", "1 up to date")
         assert welcome.read_text() == "Welcome to this-machine\n"
 
         press("2 e", "vars.pin is not defined")

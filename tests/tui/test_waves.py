@@ -95,7 +95,7 @@ async def test_shows_the_look_and_then_the_plan(console):
         wave = PlannedWave(name="1", kind="size", size=1, targets=["kiosk-3"])
         scene.emit(RolloutPlanned(waves=[wave], in_order=["kiosk-1"], offline=["kiosk-2"]))
         await ui.push(scene.lines[-1:])
-        await ui.sees("1 to change in 1 wave, 1 in order, 1 offline", "In order", "Offline")
+        await ui.sees("1 to change in 1 wave, 1 up to date, 1 offline", "Up to date", "Offline")
         assert "Wave 2" not in ui.text
 
 

@@ -150,7 +150,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         """Return the waves in which to apply the plans, if any. Raises :class:`ConfigError`.
 
         The targets that an earlier rollout left unproven go first. Otherwise each attempt with a
-        bad change would find them in order, and break one more.
+        bad change would find them up to date, and break one more.
         """
         options, retry = self.request.rollout.over(self.playbook.rollout), self.request.retry
         targets = [plan.host.name for plan in self.plans]

@@ -59,7 +59,7 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """What a run found for one task. It was in order, unless it ``differs`` or is ``incomplete``.
+    """What a run found for one task. It was up to date unless it ``differs`` or is ``incomplete``.
 
     ``incomplete`` says why it has no result, with the ``error``; that ``is_tolerated`` if it did
     not fail the run. ``is_disabled`` means that its condition was false. ``basis`` is ``None`` in

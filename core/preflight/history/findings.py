@@ -8,7 +8,7 @@ import msgspec
 
 
 class Cause(StrEnum):
-    """Why a target is not known to be in order, the most important cause first."""
+    """Why a target is not known to be up to date, the most important cause first."""
 
     INVALID = "invalid"  # the playbook or its state cannot be loaded
     DIED = "died"
@@ -29,7 +29,7 @@ class Cause(StrEnum):
 
 
 class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Why some tasks of one playbook are not known to be in order. ``tasks`` has names by key.
+    """Why some tasks of one playbook are not known to be up to date. ``tasks`` has names by key.
 
     ``at`` and ``run_id`` identify the run that the cause refers to, if any. A failure
     ``is_tolerated`` if it did not fail the run: it was ignored, or a check could not decide.

@@ -170,9 +170,9 @@ def reaches(change: Touch, resource: Resource) -> bool:
 
 
 def undoes(change: Touch, earlier: Touch) -> bool:
-    """Return whether an ``earlier`` task that was in order may no longer be after ``change``.
+    """Return whether an ``earlier`` task that was up to date may no longer be after ``change``.
 
-    That takes an overlap, but not every overlap does it: a new file leaves its folder in order.
+    That takes an overlap, but not every overlap does it: a new file leaves its folder up to date.
     Two tasks that write the same thing undo each other only if their claims differ.
     """
     if not overlaps(change, earlier):

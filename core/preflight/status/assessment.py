@@ -3,20 +3,20 @@
 A run records what it found for each task, together with the task's *basis*: digests of its
 definition, source files, variables and the target's address (``history/evidence.py``). Here, each
 task of each playbook that is meant for the target (``playbooks.py``) gets one of three verdicts:
-in order, pending, or uncertain for some :class:`Cause`.
+up to date, pending, or uncertain for some :class:`Cause`.
 
 1. Compute the basis again, and look for evidence with the same one. If there is none, the task is
    uncertain, and :func:`_why_no_evidence` says what has changed.
 2. If the evidence says that the task differs, it is pending. If the task was not completed, it is
    uncertain.
-3. Otherwise it was in order then. It still is, unless one of :data:`_EXPIRY_RULES` applies.
+3. Otherwise it was up to date then. It still is, unless one of :data:`_EXPIRY_RULES` applies.
 
 Two kinds of task skip these steps. One with ``on_change`` is pending exactly while it is due, and
 so is any task that the target's state file lists as *owed*: due, or half applied.
 
-A target has nothing pending only if it has a playbook and every task is in order. Besides, its
+A target has nothing pending only if it has a playbook and every task is up to date. Besides, its
 playbooks and state must load, no playbook's latest run was refused, its last login did not fail,
-and no restart is due. For the *state* ``in order``, ``state.py`` also asks for contact and health.
+and no restart is due. The *state* ``up to date`` (``state.py``) also needs contact and health.
 
 No rule contacts the target, so a change that was made there by hand shows after the next check.
 """
@@ -102,7 +102,7 @@ async def assess(
 
 
 class _Verdict(NamedTuple):
-    """One task on one target. It is in order if it is neither pending nor uncertain.
+    """One task on one target. It is up to date if it is neither pending nor uncertain.
 
     ``identity`` is the same in every playbook that imports the task, so that it counts once.
     """
@@ -196,7 +196,7 @@ def _it_was_overwritten(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
     return None
 
 
-# Why a task that a run found in order may no longer be. The first rule that applies decides.
+# Why a task that a run found up to date may no longer be. The first rule that applies decides.
 _EXPIRY_RULES: Sequence[Callable[[_Task, _Verdict, Evidence], _Verdict | None]] = (
     _a_later_apply_died,
     _it_used_other_results,
@@ -381,7 +381,7 @@ class _Assessor:
         return _Verdict(identity, uncertainty=uncertainty)
 
     def _with_latest_run(self, verdict: _Verdict, attempt: Attempt | None) -> Uncertainty | None:
-        """Return the uncertainty of a task that is not in order.
+        """Return the uncertainty of a task that is not up to date.
 
         If the playbook's latest run should have settled the task but never got there, say that.
         """

@@ -135,7 +135,7 @@ class Playbooks:
     def meant_for(
         self, status: TargetStatus, ledger: Ledger
     ) -> list[LoadedPlaybook | BrokenPlaybook]:
-        """Return the playbooks that a target has to match in order to be in order."""
+        """Return the playbooks that a target has to match to be up to date."""
         target = status.host.name
         used = [*ledger.attempts, *self._paths.stored_playbooks(target)]
         meant = self._select(target, used, ledger)

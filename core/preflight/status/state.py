@@ -30,11 +30,11 @@ class State(StrEnum):
 
     @property
     def word(self) -> str:
-        return self.value.replace("_", " ")
+        return "up to date" if self is State.IN_ORDER else self.value.replace("_", " ")
 
 
 def _has_failed(status: TargetStatus) -> bool:
-    """A task has failed or a run has died, and the target has not been found in order since."""
+    """A task has failed or a run has died, and the target has not been found up to date since."""
     assessment, result = status.assessment, status.last_result
     if assessment is not None:
         if assessment.has_nothing_pending:

@@ -107,7 +107,7 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
     @property
     def uncertainties(self) -> list[Uncertainty]:
-        """Why tasks are not known to be in order, the most important cause first."""
+        """Why tasks are not known to be up to date, the most important cause first."""
         found = self.assessment.uncertainties if self.assessment else []
         return [each for each in found if each.cause is not Cause.RESTART]
 

@@ -99,7 +99,7 @@ class TextView:
 
     With ``quiet``, only the final lists of warnings and failures and the summary line are written.
     A warning that other targets may come to share is kept for that list, unless ``verbose``.
-    Likewise, an action's tasks that were in order or skipped share one line.
+    Likewise, an action's tasks that were up to date or skipped share one line.
     """
 
     def __init__(

@@ -92,7 +92,7 @@ EXPECTED_OUTPUT = {
     "preflight check site.yml": r"to lobby(-1)?\n(?s:.*); tasks 1 ok, 2 would change; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 3 changed; exit 0\n$",
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
-    "preflight watch": r"1 in order",
+    "preflight watch": r"1 up to date",
     "preflight health site.yml": r"health: healthy\n",
     "python3 /media/stick/preflight.pyz apply": r"tasks 3 changed; exit 0\n$",
     "preflight replay": r"tasks 3 changed; exit 0\n$",

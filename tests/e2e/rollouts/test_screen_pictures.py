@@ -63,7 +63,7 @@ def test_a_reviewed_apply_reads_the_picture_and_the_status_notices_another(site)
     )
     site.run("check", "site.yml", "--save", "seen")
     site.run("apply", "--reviewed", "seen")
-    assert "1 in order" in site.run("status")
+    assert "1 up to date" in site.run("status")
     Image.new("RGB", (322, 200), "black").save(site.folder / "other.png")
     assert "a source file" in site.run("status")
 

@@ -69,7 +69,7 @@ def test_a_killed_player_gives_one_alert_and_one_recovery(site, server):
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as player:
         site.write("player-a", str(player.pid))
         with RunningCommand(site.folder, ["watch", "--every", "50ms"]) as first:
-            first.until("2 in order")
+            first.until("2 up to date")
             assert "another watcher is running" in site.run("watch", code=2)
             server.failures = [503] * 1000  # until the watcher is dead
             player.kill()
@@ -82,10 +82,10 @@ def test_a_killed_player_gives_one_alert_and_one_recovery(site, server):
     server.failures = [503]
     with RunningCommand(site.folder, ["watch", "--every", "50ms"]) as second:
         second.until("sent to team")
-        second.until("1 unhealthy, 1 in order")
+        second.until("1 unhealthy, 1 up to date")
         site.write("player-a", str(os.getpid()))
-        second.until("2 in order; sent to team")
-        second.until("2 in order")
+        second.until("2 up to date; sent to team")
+        second.until("2 up to date")
         second.send(signal.SIGTERM)
         outcome = second.end()
     assert outcome.code == 130
@@ -157,7 +157,7 @@ def test_a_pass_replaces_the_verdict_on_a_renamed_check_of_an_import(site):
     (site.folder / "dark-a").unlink()
     site.write("players.yml", (site.folder / "players.yml").read_text().replace("Player", "Film"))
     site.run("watch")
-    assert "2 in order" in site.run("status")
+    assert "2 up to date" in site.run("status")
 
 
 def test_an_import_with_other_variables_is_also_watched_alone(site):
@@ -343,7 +343,7 @@ def test_a_target_whose_playbook_is_unknown_is_a_problem(site, server):
 def test_bad_edits_stop_the_heartbeat_but_not_the_watcher(site, server):
     configure(site, server, heartbeat=f"{server.url}/alive")
     with RunningCommand(site.folder, ["watch", "--every", "50ms"]) as watcher:
-        watcher.until("2 in order")
+        watcher.until("2 up to date")
         site.write("next", "watch: [").replace(site.folder / "preflight.yml")
         site.write("next", "tasks: [{nme: x}]").replace(site.folder / "site.yml")
         watcher.until("2 unknown")

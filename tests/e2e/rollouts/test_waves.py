@@ -224,7 +224,7 @@ def test_the_look_is_the_whole_run_of_a_target_in_order(site, flags):
     site.playbook(read, WRITE, health=[LOOK], vars={"value": 1})
     site.write("a", "1\n")
     output = site.apply("--waves", "1", "--run-id", "first", *flags)
-    assert "2 to change in 2 waves, 1 in order" in output
+    assert "2 to change in 2 waves, 1 up to date" in output
     assert "proves nothing" not in output
     assert site.read("read-a") == "x\n"
     events = [*map(json.loads, site.read(".preflight/runs/first/events.ndjson").splitlines())]
@@ -234,7 +234,7 @@ def test_the_look_is_the_whole_run_of_a_target_in_order(site, flags):
         lines = [line["text"] for event in own for line in event.get("lines", ())]
         assert lines == [str(number) for number in range(1, 451)]
     site.run("status", "--exit-code")
-    assert "nothing to change, 3 in order" in site.apply("--soak", "1h", *flags)
+    assert "nothing to change, 3 up to date" in site.apply("--soak", "1h", *flags)
 
 
 @pytest.mark.slow

@@ -50,7 +50,7 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("state", ["new", "outdated", "in order"])
+@pytest.mark.parametrize("state", ["new", "outdated", "up to date"])
 async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     servers, folder, tmp_path, monkeypatch, state
 ):

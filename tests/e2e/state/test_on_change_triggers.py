@@ -319,4 +319,4 @@ def test_due_item_with_its_own_source_leaves_the_target_in_order(site):
     site.apply("-e", "skip=b")
     site.apply()
     assert site.read("b.copy") == "b"
-    assert "in order" in site.run("status")
+    assert "up to date" in site.run("status")

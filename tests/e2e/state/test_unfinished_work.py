@@ -177,7 +177,7 @@ def test_killed_item_is_remembered_but_not_pending_while_it_is_out_of_the_list(s
         site.write(f"{name}.works", "")
     site.playbook({**loop, "for_each": [2]})
     site.apply("--processes", processes)
-    assert "in order" in site.run("status")
+    assert "up to date" in site.run("status")
     site.playbook({**loop, "for_each": [1, 2]})
     for _ in range(2):
         site.apply("--processes", processes)

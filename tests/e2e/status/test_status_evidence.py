@@ -75,7 +75,7 @@ def test_exit_codes_for_unchecked_pending_and_in_order(site):
     site.run("check", "site.yml")
     site.run("status", "--exit-code", code=4)
     site.apply()
-    assert " in order" in site.run("status", "--exit-code")
+    assert " up to date" in site.run("status", "--exit-code")
 
 
 def test_a_playbook_in_indented_json_is_found(site):

@@ -13,7 +13,7 @@ _STEPS = 12
 
 
 def assert_checks_agree(fleet, targets):
-    """Check the targets that are in order, and then undo what the checks added to the evidence."""
+    """Check the targets that are up to date, then undo what the checks added to the evidence."""
     in_order = [name for name, target in targets.items() if target["pending"] == 0]
     checks = {}
     for name in in_order:
@@ -25,7 +25,7 @@ def assert_checks_agree(fleet, targets):
         ]
         for playbook in {*named, *used, *targets[name]["playbooks"]}:
             checks.setdefault(playbook, []).append(name)
-    print(f"{len(in_order)} of {len(targets)} in order after: {fleet.log[-1]}")
+    print(f"{len(in_order)} of {len(targets)} up to date after: {fleet.log[-1]}")
     records, copy = fleet.folder / ".preflight", fleet.folder / ".before"
     if checks:
         shutil.copytree(records, copy, ignore=shutil.ignore_patterns("*.sock"))

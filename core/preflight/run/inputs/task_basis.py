@@ -104,7 +104,7 @@ class BasisDigests:
         return found | dict.fromkeys(sorted(map(digest, marks)), "")
 
     def watched(self, inputs: TaskInputs) -> list[str]:
-        """Return the digests of the marks after which a task may no longer be in order."""
+        """Return the digests of the marks after which a task may no longer be up to date."""
         return self._mark_digests(inputs, marks_watched)
 
     def shared_files(self, inputs: TaskInputs) -> list[str]:

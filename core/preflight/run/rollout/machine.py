@@ -194,7 +194,7 @@ class RolloutMachine:
     # What happens to the rollout.
 
     def form_waves(self, versions: Mapping[str, str], behind: Collection[str] = ()) -> None:
-        """End the look. ``versions`` identifies the content of each target that is not in order.
+        """End the look. ``versions`` identifies the content of each target that is not up to date.
 
         The last apply that made a change did not get to the targets that are ``behind``.
         """
@@ -277,7 +277,7 @@ class RolloutMachine:
     def _sort_out_suspects(self, behind: Collection[str]) -> list[tuple[Member, str]]:
         """Decide who is resumed. Return the suspects that the look has found, with their tasks."""
         suspects = Suspects(self.members.by_name.values())
-        # A retry leaves out the targets in order, so it cannot see where the change works.
+        # A retry leaves out the targets up to date, so it cannot see where the change works.
         found = [] if self._is_retry or self._is_all_at_once else [*suspects.found_by_look(behind)]
         for name, faults in self._plan.earlier_faults.items():
             member = self.members.by_name[name]

@@ -14,7 +14,7 @@ class Content(msgspec.Struct, frozen=True):
     the tasks' files and folders on the controller, by path. ``hides_changes`` means that a
     command has ``changed_when: false``, so that its run is all that can be seen of a change.
 
-    The look found the parts ``in_place`` in order, and ended at the task with the parts in
+    The look found the parts ``in_place`` up to date, and ended at the task with the parts in
     ``next_change``. If it reached the end, the target ``is_in_order``.
     """
 

@@ -42,7 +42,7 @@ async def describe_content(
     """Return a target's content.
 
     ``health`` is its verdict before the change, and ``pending`` are the tasks that the look did not
-    find in order.
+    find up to date.
     """
     parts: dict[str, str] = {}
     sources: dict[str, str] = {}

@@ -1,7 +1,7 @@
 """A rollout's first look at a target: do its tasks need a change?
 
 The tasks run as in an apply, except that each stops after its check, and their events are held
-back. If all are in order, those events are the target's result, and nothing is checked twice.
+back. If all are up to date, those events are the target's result, and nothing is checked twice.
 Otherwise the look ends at the first task that may need a change, and its events are dropped.
 """
 
@@ -47,7 +47,7 @@ class Look:
 
     @property
     def pending(self) -> list[TaskSpec]:
-        """The tasks that were not found in order."""
+        """The tasks that were not found up to date."""
         return list(self._pending.values())
 
     def publish(self) -> None:

@@ -81,7 +81,7 @@ class TargetRun:
         self._outcomes = Outcomes(plan, dry_run=context.dry_run)
         self._has_looked = False
         self._rendered: dict[int, TaskInputs] = {}  # for the next pass over the tasks
-        self._pending: list[TaskSpec] = []  # what the look did not find in order
+        self._pending: list[TaskSpec] = []  # what the look did not find up to date
         self._changed: list[TaskSpec] = []  # the tasks that may have changed something
         self._is_held_back = False
         self._health_difference = ""

@@ -1,7 +1,7 @@
 """Report each item of a ``for_each`` task, and combine their statuses into that of the task.
 
 The task has the first status in ``_PRECEDENCE`` that any item has, except that an unapproved
-item skips it unless another item failed. The status may hide an item that is not in order, so
+item skips it unless another item failed. The status may hide an item that is not up to date, so
 the task then has that item's ``reason``, even if it is ``ok`` or ``changed``.
 """
 

@@ -1,4 +1,4 @@
-"""An apply that died, or left a change undone, never leads to a false ``in order``."""
+"""An apply that died, or left a change undone, never leads to a false ``up to date``."""
 
 import os
 import random

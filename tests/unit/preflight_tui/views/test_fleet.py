@@ -82,7 +82,8 @@ def test_in_order_has_its_age_after_a_run_that_was_cut_short(outcome, at, reason
 def test_the_totals_count_each_target_once():
     totals = fleet.totals([replace(FINE, **fields) for fields, _, _ in CASES])
     assert ", ".join(text_of(total.parts) for total in totals) == (
-        "3 offline, 2 unhealthy, 2 failed, 1 pending, 1 unknown, 2 unchecked, 1 loading, 3 in order"
+        "3 offline, 2 unhealthy, 2 failed, 1 pending, 1 unknown, 2 unchecked, 1 loading, "
+        "3 up to date"
     )
 
 
