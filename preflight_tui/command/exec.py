@@ -51,7 +51,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     add_secret_variable_flag(parser)
     add_run_flags(parser)
-    parser.set_defaults(verbose=True)
+    parser.set_defaults(shows_output=True)
 
 
 def usage_error(args: Namespace) -> str:

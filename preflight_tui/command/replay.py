@@ -14,6 +14,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_run_argument(parser)
     parser.add_argument("--speed", type=_speed, metavar="N", help="playback speed in the console")
+    parser.add_argument("-v", "--verbose", action="store_true", help="do not shorten the report")
     add_output_flags(parser, outputs=(*RUN_OUTPUTS, "markdown"), console=True)
 
 

@@ -1,8 +1,14 @@
-"""Group the identical changes that a check found across targets, and track their approval."""
+"""Group the changes of a run across targets, and track their approval.
+
+The text report, Markdown and the console's review all read these groups. Targets with the same
+diff share a :class:`Difference`, and those of one task are its *variants*. A :class:`UserTask`
+joins the steps of a built-in action.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from hashlib import sha256
 
 import msgspec
 
@@ -19,7 +25,7 @@ from preflight.events import (
     TaskFinished,
 )
 from preflight.plan.review import VERSION, Review
-from preflight_tui.views.outlook import is_waiting
+from preflight_tui.views.outlook import deleted_paths, is_waiting
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.task_keys import enclosing_actions
 
@@ -41,6 +47,13 @@ class Difference(msgspec.Struct, kw_only=True):
     is_conditional: bool = False
     errors: Sequence[str] = ()
     """The errors of its check that ``ignore_errors`` has let pass."""
+    is_change: bool = True
+    """False if it is conditional, or has nothing but an ignored error."""
+    own_name: str = ""
+    """The task's name without those of its actions."""
+    sign: str = "~"
+    """``+`` if it only adds, and ``-`` if it only removes."""
+    deletions: int = 0
     summary: str = ""
     """The cached one-line summary."""
 
@@ -50,10 +63,41 @@ class Difference(msgspec.Struct, kw_only=True):
         return not self.changes
 
 
-class Differences:
-    """The changes found by a check, and the operator's selection among them."""
+class UserTask(msgspec.Struct):
+    """A task as its user wrote it. ``steps`` has its variants, or those of each of its steps."""
 
-    def __init__(self) -> None:
+    key: str
+    name: str
+    steps: list[list[Difference]] = []
+
+    @property
+    def is_action(self) -> bool:
+        """Whether it is a built-in action."""
+        return self.steps[0][0].task != self.key
+
+    @property
+    def groups(self) -> list[Difference]:
+        return [group for variants in self.steps for group in variants]
+
+    @property
+    def targets(self) -> list[str]:
+        return sorted({target for group in self.groups for target in group.targets})
+
+    def step_name(self, group: Difference) -> str:
+        return group.name.removeprefix(f"{self.name}: ") if self.is_action else ""
+
+
+class Differences:
+    """The changes of a run, and the operator's selection among them.
+
+    Without ``all_diffs``, only the first variant of each task keeps its diff, to save memory.
+    """
+
+    def __init__(self, *, all_diffs: bool = True) -> None:
+        self._all_diffs = all_diffs
+        self._first_variants: dict[tuple[str, bool, bool], Difference] = {}
+        self._built_in: set[str] = set()  # keys of actions
+        self._planned: dict[str, str] = {}  # names of tasks
         self._groups: dict[bytes, Difference] = {}
         self._sorted: list[Difference] | None = None
         self._items: dict[tuple[str, str], list[Change]] = {}
@@ -75,6 +119,8 @@ class Differences:
             self.health_checks.update(dict.fromkeys(event.health_of_apply))
         if isinstance(event, TargetStarted):
             self._actions.update((action.key, action.name) for action in event.actions)
+            self._built_in.update(a.key for a in event.actions if a.uses.startswith("preflight/"))
+            self._planned.update((task.key, task.name) for task in event.tasks)
         elif isinstance(event, ItemFinished) and event.status == "changed":
             self._items.setdefault((event.target, event.task), []).extend(event.changes)
         elif isinstance(event, ItemFinished) and event.error and not is_waiting(event):
@@ -101,14 +147,29 @@ class Differences:
         if self._sorted is None:
             self._sorted = sorted(
                 self._groups.values(),
-                key=lambda group: (
-                    group.is_conditional,
-                    group.index,
-                    -len(group.targets),
-                    min(group.targets),
-                ),
+                key=lambda group: (group.is_conditional, group.index, _rank(group)),
             )
         return self._sorted
+
+    def user_task(self, task: str, name: str = "") -> tuple[str, str]:
+        """Return the key and full name of a task, or of the built-in action that it is a step of."""
+        if built_in := enclosing_actions(task, self._built_in):
+            task, name = built_in[0], self._actions[built_in[0]]
+        return task, self._qualified_name(task, name or self._planned.get(task, task))
+
+    def user_tasks(self, groups: Iterable[Difference]) -> list[UserTask]:
+        """Arrange groups by the task that their user wrote."""
+        tasks: dict[str, UserTask] = {}
+        for variants in by_task(groups):
+            key, name = self.user_task(variants[0].task, variants[0].own_name)
+            tasks.setdefault(key, UserTask(key, name)).steps.append(variants)
+        return list(tasks.values())
+
+    def changed_tasks(self) -> list[UserTask]:
+        return self.user_tasks(group for group in self.groups() if group.is_change)
+
+    def conditional_tasks(self) -> list[UserTask]:
+        return self.user_tasks(group for group in self.groups() if group.is_conditional)
 
     def select(
         self, groups: Iterable[Difference], *, on: bool, targets: Iterable[str] = ()
@@ -167,18 +228,19 @@ class Differences:
             review, health=dict(self._health), unreachable=sorted(self._unreachable)
         )
 
-    def _qualified_name(self, event: TaskFinished) -> str:
+    def _qualified_name(self, task: str, name: str) -> str:
         """Return a task's name prefixed by its enclosing actions, to make it unambiguous."""
-        actions = enclosing_actions(event.task, self._actions)
-        return ": ".join([*(self._actions[key] for key in actions), event.name])
+        actions = enclosing_actions(task, self._actions)
+        return ": ".join([*(self._actions[key] for key in actions), name])
 
     def _finish_task(self, event: TaskFinished) -> None:
         changes = self._items.pop((event.target, event.task), []) or event.changes
         errors = self._errors.pop((event.target, event.task), [])
         if event.status == "failed" or event.reason == Reason.NOT_AS_REVIEWED:
+            name = plain(self._qualified_name(event.task, event.name))
             # The task's own error has that of its first item.
             for error in dict.fromkeys([event.error or event.message, *errors[1:]]):
-                self._add_failure(event, f"{plain(self._qualified_name(event))}: {error}")
+                self._add_failure(event, f"{name}: {error}")
         elif event.status in ("changed", "ignored") or is_conditional(event):
             if event.error and not (errors or is_waiting(event)):
                 errors = [event.error]
@@ -190,24 +252,60 @@ class Differences:
 
     def _add(self, event: TaskFinished, changes: Sequence[Change], errors: list[str]) -> None:
         message = event.message or event.error
-        key = msgspec.json.encode((event.task, changes or message, event.outlook, errors))
+        outlook = event.outlook or Outlook()
+        identity = msgspec.json.encode((event.task, changes or message, outlook, errors))
+        key = sha256(identity).digest()
         group = self._groups.get(key)
         if group is None:
             group = self._groups[key] = Difference(
                 task=event.task,
-                name=self._qualified_name(event),
+                name=self._qualified_name(event.task, event.name),
+                own_name=event.name,
                 module=event.module,
                 index=event.index,
                 changes=changes,
                 message=message,
                 errors=errors,
                 targets={},
-                outlook=event.outlook or Outlook(),
+                outlook=outlook,
+                is_change=not is_conditional(event)
+                and (event.status == "changed" or is_waiting(event)),
+                sign=_sign(changes),
+                deletions=len(deleted_paths(changes, outlook)),
                 is_conditional=is_conditional(event),
             )
             self._names.setdefault(event.task, group.name)
         group.targets[event.target] = event.difference
         self._sorted = None
+        if not self._all_diffs:
+            group.changes, group.outlook = changes, outlook  # it may become the first again
+            self._keep_first_variant(group)
+
+    def _keep_first_variant(self, group: Difference) -> None:
+        key = group.task, group.is_change, group.is_conditional
+        first = self._first_variants.setdefault(key, group)
+        if first is not group:
+            self._first_variants[key], other = sorted((first, group), key=_rank)
+            other.changes = ()
+            other.outlook = msgspec.structs.replace(other.outlook, details=[], deletes=[])
+
+
+def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
+    """Return the variants of each task, the one with the most targets first."""
+    tasks: dict[str, list[Difference]] = {}
+    for group in groups:
+        tasks.setdefault(group.task, []).append(group)
+    return [sorted(variants, key=_rank) for variants in tasks.values()]
+
+
+def _rank(group: Difference) -> tuple[int, str]:
+    return -len(group.targets), min(group.targets)
+
+
+def _sign(changes: Sequence[Change]) -> str:
+    if changes and all(change.after is None for change in changes):
+        return "-"
+    return "+" if changes and all(change.before is None for change in changes) else "~"
 
 
 def is_conditional(event: TaskFinished) -> bool:

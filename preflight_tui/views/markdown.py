@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Iterator, Sequence
+from itertools import accumulate
+from typing import NamedTuple
 
 from preflight.plan.review import NOT_CHECKED_YET
-from preflight_tui.views.differences import Difference, Differences
+from preflight_tui.views.differences import Difference, Differences, UserTask
 from preflight_tui.views.outlook import (
     NameOf,
     deletion_count,
@@ -18,38 +21,88 @@ from preflight_tui.views.outlook import (
 from preflight_tui.views.parts import text_of
 from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.warnings import RunWarning
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.wording import join_truncated, pluralize
 
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+.!|~&@:-])")
+
+MAX_CHARS = 65_536
+"""The longest comment that GitHub accepts."""
+_CUT_CHARS = 60_000  # leaves room for what a CI job adds
+_CUT_NOTICE = "\n**Shortened** to fit a comment. Add `-v` for the whole report.\n"
+
+
+class _Limits(NamedTuple):
+    """How much to show: diffs of a task, lines of a diff, names in a list, characters in a line."""
+
+    variants: int = sys.maxsize
+    lines: int = sys.maxsize
+    names: int = sys.maxsize
+    chars: int = sys.maxsize
+
+    def targets(self, names: Sequence[str]) -> str:
+        return escape(join_truncated(names, self.names))
+
+    def line(self, text: str) -> str:
+        return text if len(text) <= self.chars else f"{text[: self.chars]}…"
+
+    def block(self, lines: Sequence[str], language: str = "") -> str:
+        text = fenced("\n".join(map(self.line, lines[: self.lines])).rstrip(), language)
+        more = len(lines) - self.lines
+        return f"{text}\n\nand {pluralize(more, 'more line')}" if more > 0 else text
+
+
+_CUTS = (_Limits(10, 200, 200, 1000), _Limits(1, 40, 20, 300), _Limits(1, 4, 5, 200))
 
 
 def markdown(
     title: str,
     differences: Differences,
     warnings: Sequence[RunWarning] = (),
+    *,
+    in_full: bool = False,
 ) -> str:
-    """Render the failed checks, warnings and changes, without shortening any."""
-    parts = [
-        f"\n**not checked** on {_target_list(names)}: {escape(one_line(reason))}\n"
+    """Render the failed checks, warnings and changes.
+
+    Unless ``in_full``, a report that would not fit a comment loses detail first, then its end.
+    """
+    heading = f"## {escape(title)}\n"
+    last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
+    sections = _sections(differences, warnings, _Limits())
+    whole = "".join([heading, *sections, last_line])
+    if in_full or len(whole) <= MAX_CHARS:
+        return whole
+    for limits in _CUTS:
+        sections = _sections(differences, warnings, limits)
+        if sum(map(len, sections)) <= _CUT_CHARS:
+            break
+    count = sum(end <= _CUT_CHARS for end in accumulate(map(len, sections)))
+    if count < len(sections):
+        sections[count:] = [f"\n**and {len(sections) - count} more**, for which there is no room\n"]
+    return "".join([f"## {escape(title[:200])}\n", _CUT_NOTICE, *sections, last_line])
+
+
+def _sections(
+    differences: Differences, warnings: Sequence[RunWarning], limits: _Limits
+) -> list[str]:
+    failures = [
+        f"\n**not checked** on {limits.targets(names)}: {escape(limits.line(one_line(reason)))}\n"
         for reason, names in differences.failed_checks.items()
     ]
-    groups, name_of = differences.groups(), differences.name_of
-    changes = [
-        "\n".join(_group_lines(group, name_of)) + "\n"
-        for group in groups
-        if not group.is_conditional
-    ]
-    if conditional := [group for group in groups if group.is_conditional]:
+    name_of = differences.name_of
+    tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
+    changes = ["\n".join(_task_lines(task, name_of, limits)) + "\n" for task in tasks]
+    if steps := [step for task in differences.conditional_tasks() for step in task.steps]:
         changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
-        changes += [_conditional_item(group, name_of) for group in conditional]
+        for variants in steps:
+            shown, hidden = variants[: limits.variants], variants[limits.variants :]
+            changes += [_conditional_item(group, name_of, limits) for group in shown]
+            changes += [f"- {_not_shown(hidden, limits)}\n"] if hidden else []
     if changes and differences.health_checks:
         names = ", ".join(map(escape, differences.health_checks))
         changes.append(f"\nThen these health checks run: {names}\n")
-    if not parts and not changes:
+    if not failures and not changes:
         changes = ["\nNothing would change.\n"]
-    parts += [*map(_warning_text, warnings), *changes]
-    last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
-    return "".join([f"## {escape(title)}\n", *parts, last_line])
+    return [*failures, *(_warning_text(warning, limits) for warning in warnings), *changes]
 
 
 def not_checked_report(problems: Sequence[str]) -> str:
@@ -69,18 +122,33 @@ def fenced(text: str, language: str = "") -> str:
     return f"{fence}{language}\n{text}\n{fence}"
 
 
-def _target_list(names: Sequence[str]) -> str:
-    return ", ".join(map(escape, names))
-
-
-def _warning_text(warning: RunWarning) -> str:
-    targets = f" on {_target_list(sorted(warning.targets))}" if warning.targets else ""
+def _warning_text(warning: RunWarning, limits: _Limits) -> str:
+    targets = f" on {limits.targets(sorted(warning.targets))}" if warning.targets else ""
     text = ": ".join(filter(None, [warning.task_name, warning.text, one_line(warning.detail)]))
-    return f"\n**warning**{targets}: {escape(text)}\n"
+    return f"\n**warning**{targets}: {escape(limits.line(text))}\n"
 
 
-def _group_lines(group: Difference, name_of: NameOf) -> Iterator[str]:
-    yield f"\n**{escape(group.name)}** on {_target_list(sorted(group.targets))}\n"
+def _task_lines(task: UserTask, name_of: NameOf, limits: _Limits) -> Iterator[str]:
+    yield f"\n**{escape(task.name)}** on {limits.targets(task.targets)}\n"
+    for variants in task.steps:
+        for group in variants[: limits.variants]:
+            names = sorted(group.targets)
+            place = f" on {limits.targets(names)}" if names != task.targets else ""
+            if label := (escape(task.step_name(group)) + place).strip():
+                yield f"\n*{label}*\n"
+            yield from _group_lines(group, name_of, limits)
+        if hidden := variants[limits.variants :]:
+            yield f"\n{_not_shown(hidden, limits)}"
+
+
+def _not_shown(groups: Sequence[Difference], limits: _Limits) -> str:
+    names = sorted(name for group in groups for name in group.targets)
+    deletions = sum(group.deletions * len(group.targets) for group in groups)
+    text = f"It differs on {limits.targets(names)}"
+    return f"{text}, with **{pluralize(deletions, 'deletion')}**" if deletions else text
+
+
+def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterator[str]:
     if text := headline(group.outlook, name_of):
         yield f"{escape(text)}\n"
         if NOT_CHECKED_YET in group.message:
@@ -88,23 +156,23 @@ def _group_lines(group: Difference, name_of: NameOf) -> Iterator[str]:
     elif group.has_no_diff and not (group.outlook.details or group.errors):
         label = "waits" if NOT_CHECKED_YET in group.message else "no preview available"
         yield f"{label}: {escape(one_line(group.message))}"
-    for error in group.errors:
+    for error in group.errors[: limits.lines]:
         yield f"**error**, ignored: {escape(one_line(error))}\n"
     if details := detail_lines(group.outlook):
-        yield fenced("\n".join(details)) + "\n"
+        yield limits.block(details) + "\n"
     if count := deletion_count(group.changes, group.outlook):
         yield f"**{count}**\n"
     if not group.has_no_diff and (caption := diff_caption(group.outlook, name_of)):
         yield f"{escape(caption)}\n"
     if preview := preview_lines(group.changes, group.outlook):
-        yield fenced("\n".join(map(text_of, preview)).rstrip(), "diff")
+        yield limits.block([text_of(line) for line in preview], "diff")
 
 
-def _conditional_item(group: Difference, name_of: NameOf) -> str:
+def _conditional_item(group: Difference, name_of: NameOf, limits: _Limits) -> str:
     text = escape(headline(group.outlook, name_of))
     if group.outlook.deletes:
-        paths = ", ".join(map(escape, group.outlook.deletes))
+        paths = escape(join_truncated(group.outlook.deletes, limits.lines))
         text += f"; {deletion_count([], group.outlook)}: {paths}"
     if details := detail_lines(group.outlook):
-        text += "\n\n" + fenced("\n".join(details)) + "\n"
-    return f"- **{escape(group.name)}** on {_target_list(sorted(group.targets))}, {text}\n"
+        text += "\n\n" + limits.block(details) + "\n"
+    return f"- **{escape(group.name)}** on {limits.targets(sorted(group.targets))}, {text}\n"

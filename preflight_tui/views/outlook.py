@@ -25,10 +25,14 @@ def is_waiting(event: TaskFinished | ItemFinished) -> bool:
     return is_excused and event.status != "failed"
 
 
+def deleted_paths(changes: Sequence[Change], outlook: Outlook) -> set[str]:
+    changes = [] if outlook.behind_links else changes
+    return {change.path for change in changes if change.after is None}.union(outlook.deletes)
+
+
 def deletion_count(changes: Sequence[Change], outlook: Outlook) -> str:
     """Count what a task deletes, or return "" if there is nothing."""
-    changes = [] if outlook.behind_links else changes
-    deleted = {change.path for change in changes if change.after is None}.union(outlook.deletes)
+    deleted = deleted_paths(changes, outlook)
     noun = "possible deletion" if outlook.waits_for else "deletion"
     return pluralize(len(deleted), noun) if deleted else ""
 

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import groupby
 from typing import NamedTuple
 
 from preflight_tui.views.cells import abbreviate, cell_width, fit_width
 from preflight_tui.views.diff import diff_lines
-from preflight_tui.views.differences import Difference, Differences
+from preflight_tui.views.differences import Difference, Differences, by_task
 from preflight_tui.views.outlook import NameOf, headline, outlook_lines, task_list
 from preflight_tui.views.parts import LazyLines, Parts
 from preflight_tui.views.sanitize import one_line, plain
@@ -34,19 +33,15 @@ def entries(groups: Sequence[Difference]) -> list[ReviewLine]:
     The conditional tasks come last, under one entry that selects them all.
     """
     result: list[ReviewLine] = []
-    for variants in _by_task([group for group in groups if not group.is_conditional]):
+    for variants in by_task([group for group in groups if not group.is_conditional]):
         if len(variants) > 1:
             result.append(ReviewLine(variants))
         if len(variants) <= _MAX_VARIANTS:
             result += [ReviewLine([group], nested=len(variants) > 1) for group in variants]
     if conditional := [group for group in groups if group.is_conditional]:
         result.append(ReviewLine(conditional, title="Only if needed"))
-        result += [ReviewLine(variants, nested=True) for variants in _by_task(conditional)]
+        result += [ReviewLine(variants, nested=True) for variants in by_task(conditional)]
     return result
-
-
-def _by_task(groups: Sequence[Difference]) -> list[list[Difference]]:
-    return [list(variants) for _, variants in groupby(groups, key=lambda group: group.task)]
 
 
 def lines(differences: Differences, entries: Sequence[ReviewLine], width: int) -> Sequence[Parts]:

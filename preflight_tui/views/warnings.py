@@ -52,7 +52,7 @@ class Warnings:
                 return None
         key = event.task, text
         if key not in self._by_key:  # a target may be named like a word of the text
-            key = self._by_pattern.setdefault((event.task, *_around(event.target, text)), key)
+            key = self._by_pattern.setdefault((event.task, *around_name(event.target, text)), key)
         is_new = key not in self._by_key
         if is_new:
             self._by_key[key] = RunWarning(text=text, detail=detail, task_name=task_name(event))
@@ -61,7 +61,7 @@ class Warnings:
         return self._by_key[key] if is_new else None
 
 
-def _around(target: str, text: str) -> list[str]:
+def around_name(target: str, text: str) -> list[str]:
     """Return the parts of a message around the target's name, to compare it across targets."""
     if not target:
         return [text]

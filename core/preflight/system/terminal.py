@@ -84,6 +84,15 @@ if sys.platform == "win32":
     def suspend_job() -> None:
         """Do nothing: Windows has no job control."""
 
+    def is_foreground() -> bool:
+        """Return true: Windows has no job control."""
+        return True
+
+    @contextlib.contextmanager
+    def before_suspend(action: Callable[[], None]) -> Generator[None]:
+        """Do nothing: Windows has no job control."""
+        yield
+
 else:
     import fcntl
     import locale
@@ -156,6 +165,29 @@ else:
             while os.tcgetpgrp(0) != os.getpgrp():  # resumed with `bg`
                 time.sleep(_FOREGROUND_POLL_S)
         signal.signal(signal.SIGTSTP, previous_handler)
+
+    def is_foreground() -> bool:
+        """Return false while the shell has given the terminal on stdout to another job."""
+        try:
+            return os.tcgetpgrp(1) == os.getpgrp()
+        except OSError:  # it is not our controlling terminal
+            return True
+
+    @contextlib.contextmanager
+    def before_suspend(action: Callable[[], None]) -> Generator[None]:
+        """In this block, call ``action`` before Ctrl-Z suspends the process."""
+
+        def suspend(_number: int, _frame: object) -> None:
+            action()
+            signal.signal(signal.SIGTSTP, previous_handler)
+            signal.raise_signal(signal.SIGTSTP)
+            signal.signal(signal.SIGTSTP, suspend)
+
+        previous_handler = signal.signal(signal.SIGTSTP, suspend)
+        try:
+            yield
+        finally:
+            signal.signal(signal.SIGTSTP, previous_handler)
 
 
 @contextlib.contextmanager

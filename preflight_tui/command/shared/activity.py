@@ -1,6 +1,10 @@
-"""Track what each target is doing, so that a silent run can say what it waits for."""
+"""Track what each target is doing, for the live lines and the heartbeat of a silent run."""
 
 from __future__ import annotations
+
+from collections.abc import Callable
+
+import msgspec
 
 from preflight.events import (
     Event,
@@ -12,10 +16,12 @@ from preflight.events import (
     TargetStarted,
     TargetWaiting,
     TaskFinished,
+    TaskOutput,
+    TaskProgress,
     TaskStarted,
+    TransferProgress,
     WaveChanged,
 )
-from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import join_truncated
 
@@ -23,29 +29,48 @@ _MAX_NAMES = 3  # of activities, and of the targets of each
 _HELD = {"paused": "the rollout is paused", "asking": "the rollout waits for the operator"}
 
 
-class Activity:
-    """An event sink that knows the work in progress. ``names`` must get the same events first."""
+class Work(msgspec.Struct):
+    """What a target has been doing ``since`` a timestamp, with its last output or progress."""
 
-    def __init__(self, names: TaskNames) -> None:
-        self._names = names
-        self._work: dict[str, dict[str, str]] = {}  # by target, then by task or "" for its own
+    target: str
+    task: str
+    name: str
+    since: str
+    news: str = ""
+
+
+class Activity:
+    """An event sink that knows the work in progress. ``name_of`` names an event's task."""
+
+    def __init__(self, name_of: Callable[[Event], str]) -> None:
+        self._name_of = name_of
+        self._work: dict[str, dict[str, Work]] = {}  # by target, then by task or "" for its own
+        self._plans: dict[str, list[str]] = {}
         self._soak = ""
         self._held = ""
 
     def __call__(self, event: Event) -> None:
         match event:
             case TaskStarted():
-                self._begin(event, self._names.of(event))
+                self._begin(event, self._name_of(event))
+            case TaskOutput():
+                texts = (line.text for line in reversed(event.lines) if line.text.strip())
+                self._note(event, next(texts, ""))
+            case TaskProgress() | TransferProgress():
+                self._note(event, event.describe())
             case TargetStarted():
                 self._begin(event, "connecting")
+                self._plans[event.target] = [task.key for task in event.tasks]
             case TargetWaiting():
                 self._begin(event, "waiting for a connection")
+                self._note(event, event.reason)
             case HealthStarted():
                 self._begin(event, "health checks")
             case TaskFinished() | TargetReady() | HealthChecked():
                 self._work.get(event.target, {}).pop(event.task, None)
             case TargetFinished():
                 self._work.pop(event.target, None)
+                self._plans.pop(event.target, None)
             case WaveChanged():
                 self._soak = f"wave {event.wave} soaks" if event.state == "soaking" else ""
             case RolloutChanged():
@@ -53,18 +78,32 @@ class Activity:
             case _:
                 pass
 
-    def _begin(self, event: Event, description: str) -> None:
-        self._work.setdefault(event.target, {})[event.task] = description
+    def _begin(self, event: Event, name: str) -> None:
+        running = self._work.setdefault(event.target, {})
+        if event.task not in running or running[event.task].name != name:
+            running[event.task] = Work(event.target, event.task, name, event.ts)
+
+    def _note(self, event: Event, news: str) -> None:
+        if news and (work := self._work.get(event.target, {}).get(event.task)):
+            work.news = news
+
+    def plan_of(self, target: str) -> list[str]:
+        """Return the keys of a running target's tasks."""
+        return self._plans.get(target, [])
+
+    def by_name(self) -> dict[str, list[Work]]:
+        """Group the work in progress by its name, the oldest first in each group."""
+        groups: dict[str, list[Work]] = {}
+        for running in self._work.values():
+            for work in running.values():
+                groups.setdefault(work.name, []).append(work)
+        return {name: sorted(each, key=lambda work: work.since) for name, each in groups.items()}
 
     def describe(self) -> str:
         """Return a text such as ``Fetch films on lobby-1, lobby-2``, or "" if nothing runs."""
-        targets: dict[str, list[str]] = {}
-        for target, work in self._work.items():
-            for description in work.values():
-                targets.setdefault(description, []).append(target)
         entries = [
-            f"{description} on {join_truncated(names, _MAX_NAMES)}"
-            for description, names in targets.items()
+            f"{name} on {join_truncated([work.target for work in group], _MAX_NAMES)}"
+            for name, group in self.by_name().items()
         ]
         if len(entries) > _MAX_NAMES:
             entries[_MAX_NAMES:] = [f"and {len(entries) - _MAX_NAMES} more"]

@@ -16,9 +16,12 @@ from preflight.events import Event, RunFinished, decode, encode
 from preflight.events.bus import Sink
 from preflight.events.history import PastRun
 from preflight.run.link.client import LinkClient, LinkError
+from preflight.system.terminal import supports_fullscreen
 from preflight_tui.command.shared.event_text import TextView
 from preflight_tui.command.shared.printing import print_error
+from preflight_tui.command.shared.report.next_command import Invocation
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal_text import TerminalView
 
 _HEARTBEAT_S = 30.0  # silence after which a "still running" line is printed
 
@@ -40,6 +43,8 @@ def text_sink(
     verbose: bool,
     quiet: bool = False,
     fail_lines: int | None = None,
+    full_report: bool = False,
+    invocation: Invocation | None = None,
 ) -> Sink:
     """Return a sink that writes events as text, with a heartbeat during long silences."""
 
@@ -47,7 +52,14 @@ def text_sink(
         out.write(line + "\n")
 
     view = TextView(
-        write, colour=colour, verbose=verbose, quiet=quiet, fail_lines=fail_lines, zone=None
+        write,
+        colour=colour,
+        verbose=verbose,
+        quiet=quiet,
+        fail_lines=fail_lines,
+        zone=None,
+        full_report=full_report,
+        invocation=invocation,
     )
     heartbeat = _Heartbeat(out, view.activity.describe)
 
@@ -60,27 +72,45 @@ def text_sink(
     return show
 
 
-def sink_for(args: Namespace, out: TextIO, *, verbose: bool) -> Sink:
-    """Return the sink that ``--output`` and ``--color`` select."""
+def sink_for(
+    args: Namespace, out: TextIO, *, is_replay: bool = False, invocation: Invocation | None = None
+) -> Sink:
+    """Return the sink that the flags and the kind of stdout select. A replay is always a log."""
     if args.output == "json":
         return json_sink(out)
     if args.output == "markdown":
         from preflight_tui.command.shared.review import markdown_sink
 
-        return markdown_sink(out)
+        return markdown_sink(out, in_full=args.verbose)
     if args.output == "junit":
         from preflight_tui.command.shared.junit import junit_sink
 
         return junit_sink(out)
     colour, quiet = use_colour(sys.stdout, args.color), getattr(args, "quiet", False)
     lines: int | None = getattr(args, "max_fail_lines", None)
-    is_verbose = verbose and not quiet
-    return text_sink(out, colour=colour, verbose=is_verbose, quiet=quiet, fail_lines=lines)
+    if not (quiet or args.verbose or args.debug or is_replay) and _is_watched():
+        return TerminalView(out, colour=colour, fail_lines=lines, invocation=invocation)
+    shows_output = args.verbose or is_replay or getattr(args, "shows_output", False)
+    return text_sink(
+        out,
+        colour=colour,
+        verbose=shows_output and not quiet,
+        quiet=quiet,
+        fail_lines=lines,
+        full_report=args.verbose and not quiet,
+        invocation=invocation,
+    )
+
+
+def _is_watched() -> bool:
+    """Return whether stdout is a terminal that can redraw lines, and not the log of a CI job."""
+    can_redraw = supports_fullscreen(os.environ.get("TERM", ""))
+    return sys.stdout.isatty() and can_redraw and not os.environ.get("CI")
 
 
 def print_record(lines: Iterable[bytes], args: Namespace) -> int:
     """Print the events of a run record, skipping lines that cannot be decoded."""
-    sink = sink_for(args, sys.stdout, verbose=True)
+    sink = sink_for(args, sys.stdout, is_replay=True)
     for event in _events(lines):
         sink(event)
     return 0
@@ -95,7 +125,7 @@ def follow(run: PastRun, args: Namespace) -> int:
 
 
 async def _follow(run: PastRun, args: Namespace) -> int:
-    sink = sink_for(args, sys.stdout, verbose=args.verbose)
+    sink = sink_for(args, sys.stdout)
     try:
         link = await LinkClient.connect(run.folder)
     except LinkError:

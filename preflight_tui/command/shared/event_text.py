@@ -1,4 +1,4 @@
-"""Render events as plain lines for a terminal, a log or a screen reader.
+"""Render events as plain lines for a pipe, a screen reader or ``-v``, and then the report.
 
 Each state change gets a line, without carriage returns. Untrusted text is sanitized.
 """
@@ -51,6 +51,10 @@ from preflight.events import (
 from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.command.shared.action_totals import ActionTotal, ActionTotals
 from preflight_tui.command.shared.activity import Activity
+from preflight_tui.command.shared.colours import paint
+from preflight_tui.command.shared.report.next_command import Invocation
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.clock import format_duration, time_of_day
 from preflight_tui.views.differences import is_conditional
@@ -66,25 +70,8 @@ from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.script_run import OneTask, is_script
 from preflight_tui.views.warnings import RunWarning, Warnings
-from preflight_tui.views.waves import Waves, list_names
+from preflight_tui.views.waves import list_names
 from preflight_tui.views.wording import pluralize
-
-_COLOURS = {
-    "ok": "32",
-    "changed": "33",
-    "skipped": "2",
-    "failed": "1;31",
-    "ignored": "35",
-    "cancelled": "36",
-    "unreachable": "1;31",
-    "refused": "1;31",
-    "not_started": "2",
-    "warning": "1;33",
-    "healthy": "32",
-    "unhealthy": "1;31",
-    "unknown": "1;33",
-}
-
 
 _MAX_FAILURES = 10
 _MAX_DIFF_LINES = 20  # of one task or item
@@ -111,7 +98,11 @@ class TextView:
         quiet: bool = False,
         fail_lines: int | None = None,
         zone: tzinfo | None = UTC,
+        full_report: bool = False,
+        invocation: Invocation | None = None,
     ) -> None:
+        self._results = Results(in_full=full_report)
+        self._invocation = invocation
         self._write = _discard if quiet else write
         self._write_summary = write
         self._quiet = quiet
@@ -122,12 +113,11 @@ class TextView:
         self._zone = zone
         self._totals: dict[str, int] = {}
         self._names = TaskNames()
-        self.activity = Activity(self._names)
+        self.activity = Activity(self._names.of)
         self._background_names: dict[tuple[str, str], str] = {}
         self._last_output: dict[tuple[str, str], str] = {}  # by target and task
         self._failures: list[tuple[str, ...]] = []  # a status, then the pieces of a line
         self._failed_items: dict[tuple[str, str], int] = {}  # by target and task
-        self._failure_is_last = False  # if so, the summary need not repeat it
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._unreachable: set[str] = set()
         self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
@@ -140,7 +130,7 @@ class TextView:
         self._script: OneTask | None = None
         self._actions = ActionTotals()
         self._has_one_target = True
-        self._waves = Waves()
+        self._waves = self._results.waves
         self._warnings = Warnings()
         self._shown_warnings: set[int] = set()  # by identity
         self._warning_lines: set[tuple[str, str, str]] = set()  # by target, task and text
@@ -151,7 +141,7 @@ class TextView:
         for shown in events:
             self._names(shown)
             self.activity(shown)
-            self._waves.update(shown)
+            self._results(shown)
             self._show(shown)
 
     def _show(self, event: Event) -> None:
@@ -243,7 +233,6 @@ class TextView:
                 self._write_event(event, (label, event.status), ": ", one_line(event.message))
                 if event.status in ("failed", "refused") and event.target not in self._explained:
                     self._failures.append((label, f"{event.target}: ", one_line(event.message)))
-                    self._failure_is_last = True
             case RunFinished():
                 self._run_finished(event)
             case _:
@@ -297,7 +286,6 @@ class TextView:
             failure = (kind, f"{event.target}: ", event.reason)
             if failure not in self._failures:  # a rollout checks a target many times
                 self._failures.append(failure)
-            self._failure_is_last = event.phase != "soak"  # such a line reads as progress
 
     def _task_output(self, event: TaskOutput) -> None:
         for line in event.lines:
@@ -322,7 +310,6 @@ class TextView:
         if id(warning) not in self._shown_warnings or len(warning.targets) > 1:
             self._write(self._join([("warning", "warning"), ": ", warning.describe()]))
             self._write_detail(warning.detail)
-            self._failure_is_last = False
 
     def _write_detail(self, detail: str) -> None:
         for line in plain_lines(detail):
@@ -399,12 +386,10 @@ class TextView:
             self._explained.add(event.target)
             first = first.removesuffix("; stderr:")  # its lines are not repeated
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
-            self._failure_is_last = True
         elif event.reason == Reason.NOT_AS_REVIEWED:
             self._not_as_reviewed.add(event.target)
             first = next(iter(plain_lines(message)), event.reason)
             self._failures.append(("refused", f"{event.target}: ", name, ": ", first))
-            self._failure_is_last = True
 
     def _forget_output(self, event: TaskFinished) -> None:
         self._last_output.pop((event.target, event.task), None)
@@ -420,11 +405,9 @@ class TextView:
             return
         span = str(action.first) if action.first == action.last else f"{action.first}-{action.last}"
         position = f"[{span}/{self._totals[event.target]}] "
-        was_last = self._failure_is_last  # one short line does not push a failure out of sight
         self._write_event(
             event, position, action.name, ": ", *counts[1:], _seconds(action.elapsed_ms)
         )
-        self._failure_is_last = was_last
 
     def _task_prefix(self, event: Event) -> str:
         """Return a prefix for the output of a background task, which may interleave with others."""
@@ -518,26 +501,27 @@ class TextView:
             case _:
                 pass
 
-    def _run_finished(self, event: RunFinished) -> None:
-        self._write = self._write_summary
-        for warning in self._warnings:
-            self._list_warning(warning)
-        if not self._quiet and self._failure_is_last and len(self._failures) == 1:
-            self._failures.clear()
-        if self._waves.is_halted:
-            told = self._waves.status.reason
-            self._failures = [each for each in self._failures if not _is_told(each, told)]
-        limit = len(self._failures) if self._quiet else _MAX_FAILURES
-        for label, *pieces in self._failures[:limit]:
+    def _list_failures(self, event: RunFinished) -> None:
+        """Write one line for each failure, which ``quiet`` has in place of the report."""
+        told = self._waves.status.reason if self._waves.is_halted else ""
+        for label, *pieces in (each for each in self._failures if not _is_told(each, told)):
             self._write(self._join([(label, "failed"), "  ", *pieces]))
-        if len(self._failures) > limit:
-            self._write(f"and {len(self._failures) - limit} more failures")
         if lines := self._waves.halt_lines():
             self._write(self._join([("halted", "failed"), "  ", lines[0]]))
             if not event.targets.refused:  # a refusal has its own advice
                 lines.append(f"to continue in waves: preflight retry {event.run_id}")
             for line in lines[1:]:
                 self._write_detail(line)
+
+    def _run_finished(self, event: RunFinished) -> None:
+        self._write = self._write_summary
+        for warning in self._warnings:
+            self._list_warning(warning)
+        if self._quiet:
+            self._list_failures(event)
+        else:
+            for line in [[], *report_lines(self._results, event, self._invocation)]:
+                self._write(paint(line, colour=self._colour))
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
@@ -558,20 +542,14 @@ class TextView:
         )
 
     def _write_event(self, event: Event, *pieces: Piece) -> None:
-        self._failure_is_last = False
         target = f"{event.target} " if event.target else ""
         time = time_of_day(event.ts, self._zone)
         self._write(f"{time} " + self._join([target, *pieces]))
 
     def _join(self, pieces: list[Piece]) -> str:
         """Sanitize and colour the pieces, and join them into a line."""
-        return "".join(
-            plain(piece) if isinstance(piece, str) else self._colourize(*piece) for piece in pieces
-        )
-
-    def _colourize(self, label: str, status: str) -> str:
-        colour = _COLOURS.get(status) if self._colour else None
-        return f"\x1b[{colour}m{plain(label)}\x1b[0m" if colour else plain(label)
+        parts = [(piece, "") if isinstance(piece, str) else piece for piece in pieces]
+        return paint([(plain(text), style) for text, style in parts], colour=self._colour)
 
 
 def _seconds(elapsed_ms: float) -> str:

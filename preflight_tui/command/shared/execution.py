@@ -23,9 +23,11 @@ from preflight_tui.command.shared.event_output import sink_for
 from preflight_tui.command.shared.preparation import prepare_request
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.prompts import launcher_channel
+from preflight_tui.command.shared.report.next_command import Invocation
 from preflight_tui.command.shared.signals import abort, counted_signals
 from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
+from preflight_tui.command.shared.terminal_text import TerminalView
 
 _CANCEL_DRAIN_S = 2.0  # time for stdout's reader to catch up after a cancel
 
@@ -56,7 +58,7 @@ def run_request(request: Request, args: Namespace, *, observer: Observer | None 
             print_error(f"nothing is left to retry in {scope}")
             _name_unfinished_run(original_cwd)
             return 0
-        return asyncio.run(_run(prepared, args, on_start, observer))
+        return asyncio.run(_run(prepared, args, original_cwd, on_start, observer))
     finally:
         if request.bundle:
             from preflight_tui.command.shared.bundle_run import finish_bundle_run
@@ -76,7 +78,11 @@ def _name_unfinished_run(folder: Path) -> None:
 
 
 async def _run(
-    prepared: Prepared, args: Namespace, on_start: Callable[[Path], None], observer: Observer | None
+    prepared: Prepared,
+    args: Namespace,
+    cwd: Path,
+    on_start: Callable[[Path], None],
+    observer: Observer | None,
 ) -> int:
     """Run to completion and return the exit code.
 
@@ -85,8 +91,6 @@ async def _run(
     a cancel or a signal.
     """
     writer = NonBlockingWriter(sys.stdout.fileno())
-    sink = sink_for(args, writer.text(sys.stdout.encoding), verbose=args.verbose)
-    printer = _EventPrinter(sink, writer)
     signalled = draining = False
 
     def on_signal(count: int) -> None:
@@ -95,12 +99,18 @@ async def _run(
         if draining:
             writer.discard_backlog()
         elif count >= 3:
+            if isinstance(sink, TerminalView):
+                sink.live.erase()
             abort()
         else:
             engine.control.cancel("", "signal", kill=count == 2)
 
     with contextlib.ExitStack() as signal_handlers:
         async with Engine(prepared, owns_process=True) as engine:
+            review_file = getattr(args, "save", None) or getattr(args, "reviewed", None)
+            invocation = Invocation(prepared.request, cwd, engine.bus.mask, review_file)
+            sink = sink_for(args, writer.text(sys.stdout.encoding), invocation=invocation)
+            printer = _EventPrinter(sink, writer)
             engine.add_sink(printer)
             if observer is not None:
                 observer(engine)

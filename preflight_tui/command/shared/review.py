@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _PASSWORD_NAME = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 
 
-def markdown_sink(out: TextIO) -> Sink:
+def markdown_sink(out: TextIO, *, in_full: bool) -> Sink:
     """Return a sink that prints the pending changes as Markdown when the check ends."""
     differences, names, warnings = Differences(), TaskNames(), Warnings()
     title = ""
@@ -39,7 +39,7 @@ def markdown_sink(out: TextIO) -> Sink:
         if isinstance(event, RunStarted):
             title = event.playbook
         elif isinstance(event, RunFinished):
-            out.write(markdown(title, differences, list(warnings)))
+            out.write(markdown(title, differences, list(warnings), in_full=in_full))
             out.flush()
 
     return on_event

@@ -40,6 +40,11 @@ class NonBlockingWriter(io.RawIOBase):
         """Whether the backlog exceeds its limit."""
         return self._pending_bytes > MAX_BACKLOG_BYTES
 
+    @property
+    def is_ready(self) -> bool:
+        """Whether a short write would reach the reader at once."""
+        return not self._pending and bool(pipes.wait([], [self._fd], 0))
+
     def writable(self) -> bool:
         return True
 

@@ -1,0 +1,114 @@
+"""Keep a few lines up to date below a terminal's other output.
+
+Between frames, the cursor rests on an empty line *above* them, so erasing them means erasing all
+below the cursor. That needs no count of lines, which a resize would make wrong by wrapping them
+anew; rich's ``Live`` counts. The empty line also takes the echo of Ctrl-C and other keys. No mode
+of the terminal stays changed, so there is nothing to restore if the process is killed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import TextIO
+
+from preflight.system.terminal import before_suspend, is_foreground
+from preflight_tui.command.shared.colours import paint
+from preflight_tui.command.shared.stdout import NonBlockingWriter
+from preflight_tui.views.cells import cell_width, fit_width
+from preflight_tui.views.parts import Parts
+
+_FRAME_S = 0.15
+_ERASE = (
+    "\r\x1b[K\x1b[C\x1b[J\r"  # from the second column: tmux saves a screen that is erased whole
+)
+_NO_WRAP, _WRAP = "\x1b[?7l", "\x1b[?7h"
+_STDOUT = 1
+
+
+def terminal_size() -> tuple[int, int]:
+    """Return the columns and lines of the terminal on stdout."""
+    columns = lines = 0
+    with suppress(OSError):
+        columns, lines = os.get_terminal_size(_STDOUT)
+    return columns or 80, lines or 24
+
+
+class LiveLines:
+    """Shows what ``describe`` returns for the terminal's width. ``out`` must lead to stdout."""
+
+    def __init__(
+        self, out: TextIO, describe: Callable[[int], list[Parts]], *, colour: bool
+    ) -> None:
+        self._out = out
+        self._describe = describe
+        self._colour = colour
+        self._is_drawn = False
+        self._task: asyncio.Task[None] | None = None
+        self._pid = os.getpid()
+
+    def start(self) -> None:
+        """Draw frames until :meth:`stop`, or until the event loop ends."""
+        self._task = asyncio.create_task(self._animate())
+
+    def stop(self) -> None:
+        if self._task is not None:
+            self._task.cancel()
+
+    def print(self, lines: Sequence[Parts]) -> None:
+        """Write lines that stay."""
+        text = "".join(f"{paint(line, colour=self._colour)}\n" for line in lines)
+        self._out.write(_ERASE + text if self._is_drawn else text)
+        self._is_drawn = False
+        self._out.flush()
+
+    def erase(self) -> None:
+        """Remove the lines until the next frame. This is safe in a signal handler."""
+        if self._is_drawn and os.getpid() == self._pid and not self._is_stalled():  # not in a fork
+            self._is_drawn = False
+            with suppress(OSError):
+                os.write(_STDOUT, _ERASE.encode())
+
+    async def _animate(self) -> None:
+        def make_room(_record: logging.LogRecord) -> bool:
+            self.erase()
+            return True
+
+        stderr_log = logging.lastResort or logging.NullHandler()
+        stderr_log.addFilter(make_room)
+        try:
+            with before_suspend(self.erase), suppress(OSError):  # the next print reports it
+                while True:
+                    await asyncio.sleep(_FRAME_S)
+                    if is_foreground() and not self._is_stalled():
+                        self._draw()
+        finally:
+            stderr_log.removeFilter(make_room)
+            self.erase()
+
+    def _is_stalled(self) -> bool:
+        writer: object = self._out.buffer
+        return isinstance(writer, NonBlockingWriter) and not writer.is_ready
+
+    def _draw(self) -> None:
+        width, height = terminal_size()
+        lines = self._describe(width - 1)[: max(1, height - 2)]
+        rows = "".join(
+            f"\r\n\x1b[K{paint(_clipped(line, width - 1), colour=self._colour)}" for line in lines
+        )
+        self._is_drawn = True
+        self._out.write(f"{_NO_WRAP}\r\x1b[K{rows}\x1b[J\x1b[{len(lines)}A\r{_WRAP}")
+        self._out.flush()
+
+
+def _clipped(line: Parts, width: int) -> Parts:
+    clipped: Parts = []
+    for text, style in line:
+        if cell_width(text) > width:
+            return [*clipped, (fit_width(text, width), style)]
+        clipped.append((text, style))
+        width -= cell_width(text)
+    return clipped

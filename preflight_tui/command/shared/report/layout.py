@@ -1,0 +1,73 @@
+"""Fit the report's lines and lists of machines to a width."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Sequence
+
+from preflight_tui.views.cells import cell_width
+from preflight_tui.views.parts import Parts, text_of
+from preflight_tui.views.sanitize import plain
+from preflight_tui.views.wording import join_truncated
+
+INDENT = "    "
+_PIPE_WIDTH = 100  # for lists of names only
+
+
+class Layout:
+    """``width`` is 0 for a pipe, where a sentence stays on one line so that it can be searched."""
+
+    def __init__(self, fleet: Sequence[str], width: int, *, in_full: bool) -> None:
+        self._fleet = fleet
+        self._width = width
+        self.in_full = in_full
+        self.is_shortened = False
+        """Whether something has been left out."""
+
+    def wrap(self, text: str, style: str = "", indent: str = INDENT) -> list[Parts]:
+        """Break sanitized text between words."""
+        if not self._width or cell_width(indent + text) <= self._width:
+            return [[(indent + text, style)]]
+        room = max(20, self._width - len(indent))
+        lines = textwrap.wrap(text, room, break_long_words=False, break_on_hyphens=False)
+        return [[(indent + line, style)] for line in lines]
+
+    def room_after(self, line: Parts) -> int:
+        return (self._width or _PIPE_WIDTH) - cell_width(text_of(line))
+
+    def heading(self, title: Parts, targets: Sequence[str], max_names: int = 12) -> list[Parts]:
+        """Follow a title with its machines. Names that do not fit there go below it."""
+        names = [plain(name) for name in targets]
+        others = [plain(name) for name in sorted(set(self._fleet).difference(targets))]
+        count = f"{len(names)} machines"
+        choices = [", ".join(names)]
+        if len(names) > 3 and not self.in_full:
+            if not others:
+                choices = [f"all {count}"]
+            elif len(others) * 2 < len(names):
+                choices.insert(0, f"{count}, all but {', '.join(others)}")
+        for text in choices:
+            if cell_width(text) < self.room_after(title) or len(names) == 1:
+                return [[*title, (f" {text}", "")]]
+        return [[*title, (f" {count}", "")], *self.wrap(self.names(targets, max_names), "muted")]
+
+    def names(self, targets: Sequence[str], limit: int) -> str:
+        return plain(join_truncated(targets, self.allowed(len(targets), limit)))
+
+    def allowed(self, count: int, limit: int) -> int:
+        """Return how many of ``count`` things to show. A note never replaces just one."""
+        if self.in_full or count <= limit + 1:
+            return count
+        self.is_shortened = True
+        return limit
+
+    def cut(self, lines: list[Parts], limit: int) -> list[Parts]:
+        limit = self.allowed(len(lines), limit)
+        more = len(lines) - limit
+        return lines[:limit] + (self.wrap(f"and {more} more lines", "muted") if more else [])
+
+    def with_note(self, lines: list[Parts], note: str) -> list[Parts]:
+        """Add a remark beside the first line, or else below the last."""
+        if lines and cell_width(note) + 4 <= self.room_after(lines[0]):
+            return [[*lines[0], (f"  ({note})", "muted")], *lines[1:]]
+        return lines + self.wrap(f"({note})", "muted")

@@ -1,0 +1,241 @@
+"""Collect what went wrong in a run, each problem once for all targets that have it."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, deque
+from collections.abc import Sequence
+from enum import Enum
+
+import msgspec
+
+from preflight.errors import Reason
+from preflight.events import (
+    Event,
+    HealthChecked,
+    ItemFinished,
+    PlanRefused,
+    TargetFinished,
+    TargetOpCancelled,
+    TargetStarted,
+    TargetUnreachableEvent,
+    TaskFinished,
+    TaskOutput,
+    TaskStarted,
+)
+from preflight.interfaces.target import UNCONFIRMED
+from preflight_tui.views.differences import Differences
+from preflight_tui.views.outlook import is_waiting
+from preflight_tui.views.warnings import around_name
+from preflight_tui.views.wording import pluralize
+
+_MAX_ITEMS = 10
+_TAIL_LINES = 5
+
+
+class Kind(Enum):
+    """The headline of a problem, which its targets follow. The gravest is reported last."""
+
+    UNDECIDED = "{task} cannot be checked on"
+    NOT_APPROVED = "{task} was not approved for"
+    IGNORED = "{task} failed, which is ignored, on"
+    RESTART = "A restart is needed on"
+    CANCELLED = "{task} was stopped on"
+    SURVIVED = "A command may still be running on"
+    OFFLINE = "Offline:"
+    NO_LOGIN = "Cannot log in to"
+    HEALTH_UNKNOWN = "Health unknown:"
+    UNHEALTHY = "Unhealthy:"
+    NOT_AS_REVIEWED = "{task} differs from the review on"
+    REFUSED = "{task} cannot run on"
+    FAILED = "{task} failed on"
+
+
+NOTICES = (Kind.UNDECIDED, Kind.NOT_APPROVED, Kind.IGNORED, Kind.RESTART, Kind.CANCELLED)
+"""The kinds that are no failures."""
+
+
+class Cause(msgspec.Struct):
+    """Why a problem arose, by target. The texts differ only in the target's name and address."""
+
+    texts: dict[str, str] = {}
+    output: Sequence[str] = ()
+    """The last output on the target whose name comes first."""
+
+
+class Problem(msgspec.Struct):
+    kind: Kind
+    headline: str
+    causes: dict[tuple[str, ...], Cause] = {}
+
+    @property
+    def targets(self) -> list[str]:
+        return sorted({target for cause in self.causes.values() for target in cause.texts})
+
+
+class Problems:
+    """An event sink. ``differences`` names the tasks, and must get the same events first.
+
+    ``fail_lines`` is the value of ``--max-fail-lines``.
+    """
+
+    def __init__(self, differences: Differences, fail_lines: int | None = None) -> None:
+        self._differences = differences
+        self._fail_lines = fail_lines
+        self._problems: dict[tuple[Kind, str], Problem] = {}
+        self._addresses: dict[str, str] = {}
+        self._running: dict[tuple[str, str], _Progress] = {}  # by target and task
+        self._kinds: dict[str, set[Kind]] = {}
+        self.left_out: dict[str, set[str]] = {}
+        """The tasks that a failure kept from running, by target."""
+        self.hides_output = False
+
+    def all(self) -> list[Problem]:
+        found = self._problems.values()
+        return [each for kind in Kind for each in found if each.kind is kind and each.causes]
+
+    def kinds_of(self, target: str) -> set[Kind]:
+        return self._kinds.get(target, set())
+
+    def __call__(self, event: Event) -> None:
+        match event:
+            case TargetStarted():
+                self._addresses[event.target] = event.address
+            case TaskStarted():
+                self._progress(event)
+            case TaskOutput() if self._fail_lines is not None:
+                self._progress(event).output.extend(line.text for line in event.lines)
+            case ItemFinished():
+                self._progress(event).add_item(event)
+            case TaskFinished():
+                self._task_finished(event)
+            case TargetUnreachableEvent():
+                self._add(
+                    Kind.NO_LOGIN if event.login_failed else Kind.OFFLINE, event, event.reason
+                )
+            case PlanRefused():
+                for each in event.violations:
+                    is_review = each.reason == Reason.NOT_AS_REVIEWED
+                    kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
+                    self._add(kind, event, each.message, self._differences.user_task(each.task))
+            case HealthChecked() if event.phase != "before":
+                self._health_checked(event)
+            case TargetOpCancelled() if event.how == UNCONFIRMED:
+                self._add(Kind.SURVIVED, event, "the machine did not confirm that it has stopped")
+            case TargetOpCancelled() if event.survivors:
+                self._add(Kind.SURVIVED, event, f"pid {', '.join(map(str, event.survivors))}")
+            case TargetFinished(status="failed" | "refused" | "unreachable"):
+                if self.kinds_of(event.target).issubset(NOTICES):
+                    is_review = event.reason == Reason.NOT_AS_REVIEWED
+                    kind = Kind.NOT_AS_REVIEWED if is_review else Kind.FAILED
+                    self._add(kind, event, event.message)
+            case _:
+                pass
+
+    def _progress(self, event: Event) -> _Progress:
+        key = event.target, event.task
+        if key not in self._running:
+            self._running[key] = _Progress(deque(maxlen=self._fail_lines or None))
+        return self._running[key]
+
+    def _task_finished(self, event: TaskFinished) -> None:
+        progress = self._running.pop((event.target, event.task), None)
+        if event.needs_restart:
+            self._add(Kind.RESTART, event, "")
+        if event.status == "ok":
+            return
+        task = self._differences.user_task(event.task, event.name)
+        cause = (progress and progress.item_errors()) or event.error or event.message
+        if event.reason == Reason.NOT_AS_REVIEWED:
+            self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
+        elif event.status == "failed":
+            step = f"\nin its step: {event.name}" if task[0] != event.task else ""
+            cause = (cause or "no reason given").rstrip() + step
+            self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
+            self.left_out.setdefault(event.target, set())
+        elif event.status == "cancelled":
+            if progress is not None:
+                self._add(Kind.CANCELLED, event, "", task)
+        elif event.reason == Reason.NOT_APPROVED:
+            self._add(Kind.NOT_APPROVED, event, "", task)
+        elif event.reason == Reason.CANNOT_TELL:
+            self._add(Kind.UNDECIDED, event, cause, task)
+        elif event.reason == Reason.DEPENDENCY_FAILED and event.target in self.left_out:
+            failed = self._problems.get((Kind.FAILED, task[0]))
+            if failed is None or event.target not in failed.targets:
+                self.left_out[event.target].add(task[0])
+        elif event.error and event.status != "skipped" and not is_waiting(event):
+            self._add(Kind.IGNORED, event, cause, task)
+
+    def _output(self, event: TaskFinished, progress: _Progress | None) -> list[str]:
+        """Return a failed task's last lines, unless its error already quotes the telling one."""
+        if self._fail_lines is not None:
+            return list(progress.output) if progress else []
+        lines = [line for line in event.output_tail if line.strip()]
+        is_quoted = any(event.error.startswith(line.strip()) for line in lines)
+        shown = [] if is_quoted else lines[-_TAIL_LINES:]
+        self.hides_output |= len(lines) > len(shown) + is_quoted
+        return shown
+
+    def _health_checked(self, event: HealthChecked) -> None:
+        if self.kinds_of(event.target) & {Kind.OFFLINE, Kind.NO_LOGIN}:
+            return
+        self._forget(Kind.HEALTH_UNKNOWN, event.target)  # a soak asks again
+        if event.verdict == "unhealthy":
+            self._forget(Kind.UNHEALTHY, event.target)
+            self._add(Kind.UNHEALTHY, event, event.reason)
+        elif event.verdict == "unknown":
+            self._add(Kind.HEALTH_UNKNOWN, event, event.reason)
+        for check in event.checks:
+            if check.ignored and event.phase == "after":
+                self._add(Kind.IGNORED, event, check.message, (check.key, check.name))
+
+    def _forget(self, kind: Kind, target: str) -> None:
+        if kind in self.kinds_of(target):
+            self._kinds[target].remove(kind)
+            problem = self._problems[kind, ""]
+            for cause in problem.causes.values():
+                cause.texts.pop(target, None)
+            problem.causes = {key: each for key, each in problem.causes.items() if each.texts}
+
+    def _add(
+        self,
+        kind: Kind,
+        event: Event,
+        text: str,
+        task: tuple[str, str] = ("", ""),
+        output: Sequence[str] = (),
+    ) -> None:
+        key, name = task
+        headline = kind.value.format(task=name or "The playbook")
+        problem = self._problems.setdefault((kind, key), Problem(kind, headline))
+        cause = problem.causes.setdefault(self._without_target(event.target, text), Cause())
+        cause.texts[event.target] = text
+        if output and event.target == min(cause.texts):
+            cause.output = output
+        self._kinds.setdefault(event.target, set()).add(kind)
+
+    def _without_target(self, target: str, text: str) -> tuple[str, ...]:
+        if host := re.sub(r"^.*@|:\d+$", "", self._addresses.get(target, "")):
+            text = re.sub(rf"{re.escape(host)}(:\d+)?", lambda _: target, text)
+        return tuple(around_name(target, text))
+
+
+class _Progress(msgspec.Struct):
+    """What a running task has reported so far."""
+
+    output: deque[str]
+    errors: list[str] = []
+    items: Counter[str] = msgspec.field(default_factory=Counter[str])
+
+    def add_item(self, event: ItemFinished) -> None:
+        has_failed = bool(event.error) and not is_waiting(event)
+        self.items["failed" if has_failed else event.status] += 1
+        if has_failed and len(self.errors) < _MAX_ITEMS:
+            self.errors.append(f"{event.label or f'item at index {event.index}'}: {event.error}")
+
+    def item_errors(self) -> str:
+        if not self.errors:
+            return ""
+        count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
+        return "\n".join([*self.errors, count])

@@ -1,0 +1,138 @@
+"""Word the report of a run: its changes, its problems, the totals and the next command."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from preflight.events import RunFinished
+from preflight_tui.command.shared.report.change_text import ChangeText
+from preflight_tui.command.shared.report.layout import INDENT, Layout
+from preflight_tui.command.shared.report.next_command import Invocation, next_step, typed
+from preflight_tui.command.shared.report.problems import NOTICES, Kind, Problem
+from preflight_tui.command.shared.report.results import UP_TO_DATE, Results
+from preflight_tui.views.clock import format_duration
+from preflight_tui.views.parts import Parts
+from preflight_tui.views.sanitize import plain, plain_lines, plain_output
+from preflight_tui.views.warnings import RunWarning
+from preflight_tui.views.wording import pluralize
+
+_MAX_CAUSES = 4  # of one problem
+_MAX_CAUSE_LINES = 24
+_MAX_NAMES = 30
+_CANCELS = {"timeout": "Timed out", "fail_fast": "Stopped at the first failure"}
+
+
+def report_lines(
+    results: Results,
+    end: RunFinished,
+    invocation: Invocation | None,
+    *,
+    width: int = 0,
+    warnings: Sequence[RunWarning] = (),
+) -> list[Parts]:
+    """Return the report. Without ``width`` it follows a log, which has the output of tasks."""
+    layout = Layout(results.run.targets, width, in_full=results.in_full)
+    for_review = results.is_check and invocation is not None and invocation.review_file is not None
+    changes = ChangeText(results.differences, layout, for_review=for_review)
+    shows_output = bool(width) and not results.is_command
+    trouble = [line for warning in warnings for line in warning_lines(warning, layout)]
+    for problem in results.problems.all():
+        trouble += problem_lines(problem, layout, shows_output=shows_output)
+        trouble += _left_out(problem, results, layout)
+    trouble += _halt(results, layout)
+    lines: list[Parts] = []
+    for section in ([] if results.is_command else changes.lines(), trouble):
+        lines += [*section, []] if section else []
+
+    lines += layout.wrap(_totals(results, end), "bold", indent="")
+    if layout.is_shortened or (shows_output and results.problems.hides_output):
+        replay = typed(["replay", end.run_id, "-v"])
+        lines.append([("Details: add -v" if results.is_check else f"Details: {replay}", "muted")])
+    if step := next_step(results, end, invocation):
+        lines.append([(f"{step.label}: ", ""), (step.command, "command")])
+    return lines
+
+
+def warning_lines(warning: RunWarning, layout: Layout) -> list[Parts]:
+    first, *more = layout.wrap(f"warning: {plain(warning.describe())}", indent="  ")
+    text = first[0][0].removeprefix("  warning")
+    detail = [line for each in plain_lines(warning.detail) for line in layout.wrap(each)]
+    return [[("warning", "warning"), (text, "")], *more, *detail]
+
+
+def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = False) -> list[Parts]:
+    """Return a problem's headline with its machines, and then each of its causes."""
+    style = "warning" if problem.kind in NOTICES else "failed"
+    targets = problem.targets
+    lines = layout.heading([(f"! {plain(problem.headline)}", style)], targets, _MAX_NAMES)
+    causes = sorted(
+        problem.causes.values(), key=lambda cause: (-len(cause.texts), min(cause.texts))
+    )
+    count = layout.allowed(len(causes), _MAX_CAUSES)
+    for cause in causes[:count]:
+        names = sorted(cause.texts)
+        body = [line for text in plain_lines(cause.texts[names[0]]) for line in layout.wrap(text)]
+        body = layout.cut(body, _MAX_CAUSE_LINES)
+        if names != targets:
+            body = layout.with_note(body, f"on {layout.names(names, 5)}")
+        elif len(set(cause.texts.values())) > 1:
+            body = layout.with_note(body, f"on {plain(names[0])}; the rest alike")
+        lines += body
+        if shows_output:
+            lines += [[(f"{INDENT}| {plain_output(line)}", "muted")] for line in cause.output]
+    if count < len(causes):
+        lines += layout.wrap(f"and {len(causes) - count} other causes", "muted")
+    return lines
+
+
+def _left_out(problem: Problem, results: Results, layout: Layout) -> list[Parts]:
+    counts = {len(results.problems.left_out.get(target, ())) for target in problem.targets}
+    if problem.kind is not Kind.FAILED or not any(counts):
+        return []
+    tasks = pluralize(max(counts), "later task")
+    text = f"{'up to ' if len(counts) > 1 else ''}{tasks} did not run because of it"
+    return layout.wrap(text, "muted")
+
+
+def _halt(results: Results, layout: Layout) -> list[Parts]:
+    waves = results.waves
+    if not waves.is_halted:
+        return []
+    first, *more = waves.halt_lines()
+    reason = first.removeprefix(f"{waves.halt_place}: ")
+    for problem in results.problems.all():  # the lines above have the cause
+        for cause in problem.causes.values():
+            for text in cause.texts.values():
+                reason = reason.replace(f": {text}", "") if text else reason
+    details = [line for text in (reason, *more) for line in layout.wrap(text)]
+    return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
+
+
+def _totals(results: Results, end: RunFinished) -> str:
+    outcomes = results.outcomes()
+    counts = [
+        f"{len(targets) if index else pluralize(len(targets), 'machine')} {word}"
+        for index, (word, targets) in enumerate(outcomes.items())
+    ]
+    machines = ", ".join(counts) or "no machines"
+    changes = results.change_count()
+    if results.is_command or results.run.health_only:
+        text = f"{machines}."
+    elif list(outcomes) == [UP_TO_DATE] and end.status == "ok":
+        text = f"Nothing to do{' for these tags' if results.has_tags else ''}: {machines}."
+    elif results.is_check:
+        found = f"{pluralize(changes, 'change')} to make: " if changes else ""
+        text = f"{found}{machines}. Nothing was changed."
+    elif changes:
+        took = format_duration(end.elapsed_ms / 1000)
+        text = f"{pluralize(changes, 'change')} made in {took}: {machines}."
+    else:  # a failed or stopped task may have changed something
+        text = f"{machines}."
+    if results.healthy and not results.run.health_only:
+        is_all = len(results.healthy) == len(results.statuses)
+        text += " Health checks pass" + ("." if is_all else f" on {len(results.healthy)}.")
+    if end.status == "crashed":
+        return f"An internal error ended the run. {text}"
+    if end.status == "cancelled" or results.cancelled_by in _CANCELS:
+        return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}. {text}"
+    return text

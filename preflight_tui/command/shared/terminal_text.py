@@ -1,0 +1,164 @@
+"""Show a run on a terminal: a few live lines while it lasts, and then its report.
+
+Failures are among the live lines from the moment they happen, and so are the warnings that more
+targets may come to share. The report takes their place, so that each stays on the screen once.
+"""
+
+from __future__ import annotations
+
+import time
+from typing import TextIO
+
+from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
+from preflight_tui.command.shared.activity import Activity, Work
+from preflight_tui.command.shared.live_lines import LiveLines, terminal_size
+from preflight_tui.command.shared.report.layout import INDENT, Layout
+from preflight_tui.command.shared.report.next_command import Invocation
+from preflight_tui.command.shared.report.problems import NOTICES
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
+from preflight_tui.command.shared.task_names import TaskNames
+from preflight_tui.views.cells import aligned, cell_width, fit_width, padded
+from preflight_tui.views.clock import format_stopwatch, parse_timestamp
+from preflight_tui.views.parts import Parts, text_of
+from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
+from preflight_tui.views.script_run import OneTask, is_script
+from preflight_tui.views.warnings import RunWarning, Warnings
+from preflight_tui.views.wording import pluralize
+
+_MAX_ROWS = 4
+_MAX_PROBLEMS = 3
+_MAX_WARNINGS = 2
+
+
+class TerminalView:
+    """An event sink, for use in an event loop."""
+
+    def __init__(
+        self, out: TextIO, *, colour: bool, fail_lines: int | None, invocation: Invocation | None
+    ) -> None:
+        self.live = LiveLines(out, self._live_lines, colour=colour)
+        self._invocation = invocation
+        self._results = Results(fail_lines=fail_lines)
+        self._names = TaskNames()
+        self._activity = Activity(self._task_name)
+        self._warnings = Warnings()
+        self._held_warnings: list[RunWarning] = []
+        self._script: OneTask | None = None
+        self._name_width = 0
+        self._has_printed = False
+
+    def __call__(self, event: Event) -> None:
+        for shown in [event] if self._script is None else self._script.rewrite(event):
+            self._names(shown)
+            self._results(shown)
+            self._activity(shown)
+            self._show(shown)
+
+    def _task_name(self, event: Event) -> str:
+        key, name = self._results.differences.user_task(event.task)
+        return self._names.of(event) if key == event.task else name
+
+    def _show(self, event: Event) -> None:
+        match event:
+            case RunStarted():
+                self._script = OneTask() if is_script(event) else None
+                self._name_width = max((cell_width(plain(n)) for n in event.targets), default=0)
+                self.live.start()
+            case TaskOutput() if self._script is not None:
+                prefix = self._prefix(event)
+                self._print([[*prefix, (plain_output(line.text), "")] for line in event.lines])
+            case Diagnostic(level="warning") | PluginWarning():
+                self._warn(event)
+            case Diagnostic():
+                label = [("error: ", "failed")] if event.level == "error" else []
+                first = [*self._prefix(event), *label, (plain(event.summary), "")]
+                self._print([first, *([(INDENT + line, "")] for line in plain_lines(event.detail))])
+            case RunFinished():
+                self.live.stop()
+                report = report_lines(
+                    self._results,
+                    event,
+                    self._invocation,
+                    width=terminal_size()[0],
+                    warnings=self._held_warnings,
+                )
+                self._print([[], *report] if self._has_printed else report)
+            case _:
+                pass
+
+    def _prefix(self, event: Event) -> Parts:
+        name = padded(plain(event.target), self._name_width)
+        return [(f"{name} | ", "muted")] if event.target else []
+
+    def _print(self, lines: list[Parts]) -> None:
+        self._has_printed = True
+        self.live.print(lines)
+
+    def _warn(self, event: Event) -> None:
+        if (warning := self._warnings.add(event, self._task_name)) is None:
+            return
+        if event.target and len(self._results.run.targets) > 1:
+            self._held_warnings.append(warning)
+        else:
+            self._print(warning_lines(warning, self._layout(terminal_size()[0])))
+
+    def _layout(self, width: int) -> Layout:
+        return Layout(self._results.run.targets, width, in_full=False)
+
+    def _live_lines(self, width: int) -> list[Parts]:
+        now, layout = time.time(), self._layout(width)
+        lines = [self._progress(now), *self._running(now, width)]
+        if (status := self._results.waves.status).state in ("paused", "asking"):
+            reason = one_line(status.reason) or "The rollout is paused"
+            text = f"{reason}. To decide: preflight-tui attach {plain(status.run_id)}"
+            lines += layout.wrap(text, "warning", indent="  ")
+        for warning in self._held_warnings[-_MAX_WARNINGS:]:
+            lines += warning_lines(warning, layout)[:2]
+        problems = [each for each in self._results.problems.all() if each.kind not in NOTICES]
+        for problem in problems[-_MAX_PROBLEMS:]:
+            lines += problem_lines(problem, layout)[:3]
+        if (more := len(problems) - _MAX_PROBLEMS) > 0:
+            lines.append([(f"! and {pluralize(more, 'other problem')}", "failed")])
+        return lines
+
+    def _progress(self, now: float) -> Parts:
+        results, run = self._results, self._results.run
+        verb = "Checking" if results.is_check else "Running" if results.is_command else "Applying"
+        facts = [f"{len(results.statuses)} of {pluralize(len(run.targets), 'machine')} done"]
+        if results.cancelled_by:
+            verb = "Cancelling"
+            facts += ["Ctrl-C again kills"] if results.cancelled_by == "signal" else []
+        elif wave := text_of(results.waves.label(now)):
+            facts.append(wave)
+        age = format_stopwatch(now - parse_timestamp(run.ts))
+        return [(f"{age} ", "muted"), (verb, "command"), (f": {', '.join(facts)}", "")]
+
+    def _running(self, now: float, width: int) -> list[Parts]:
+        """Return a row for each task, with the target that has been at it longest."""
+        groups = sorted(self._activity.by_name().values(), key=lambda group: group[0].since)
+        shown = groups[:_MAX_ROWS]
+        titles = [plain(self._title(group[0])) for group in shown]
+        room = min(max(map(cell_width, titles), default=0), width * 2 // 5)
+        places = [
+            plain(first.target) + (f" +{len(rest)}" if rest else "") for first, *rest in shown
+        ]
+        lines: list[Parts] = [
+            [
+                (f"{format_stopwatch(now - parse_timestamp(work.since))}   ", "muted"),
+                (f"{fit_width(title, room)}  {place}", ""),
+                (f"  {plain_output(work.news[-1000:]).strip()}".rstrip(), "muted"),
+            ]
+            for (work, *_), title, place in zip(shown, titles, aligned(places, 20), strict=True)
+        ]
+        if more := len(groups) - len(shown):
+            lines.append([(f"        and {pluralize(more, 'more task')}", "muted")])
+        return lines
+
+    def _title(self, work: Work) -> str:
+        """Return the name of some work, after its place among the user's tasks."""
+        user_task = self._results.differences.user_task
+        keys = list({user_task(key)[0]: None for key in self._activity.plan_of(work.target)})
+        key = user_task(work.task)[0]
+        is_counted = key in keys and len(keys) > 1
+        return f"{keys.index(key) + 1}/{len(keys)} {work.name}" if is_counted else work.name
