@@ -18,6 +18,7 @@ from preflight.events import (
     Event,
     ItemFinished,
     Outlook,
+    PlannedAction,
     PlanRefused,
     TargetFinished,
     TargetStarted,
@@ -27,7 +28,7 @@ from preflight.events import (
 from preflight.plan.review import VERSION, Review
 from preflight_tui.views.outlook import deleted_paths, is_waiting
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.task_keys import enclosing_actions
+from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
 
 
 class Difference(msgspec.Struct, kw_only=True):
@@ -96,7 +97,6 @@ class Differences:
     def __init__(self, *, all_diffs: bool = True) -> None:
         self._all_diffs = all_diffs
         self._first_variants: dict[tuple[str, bool, bool], Difference] = {}
-        self._built_in: set[str] = set()  # keys of actions
         self._planned: dict[str, str] = {}  # names of tasks
         self._groups: dict[bytes, Difference] = {}
         self._sorted: list[Difference] | None = None
@@ -105,7 +105,7 @@ class Differences:
         self._explained: set[str] = set()  # the targets in failed_checks
         self._unreachable: set[str] = set()
         self._approved: dict[str, set[str]] = {}
-        self._actions: dict[str, str] = {}
+        self._actions: dict[str, PlannedAction] = {}
         self._names: dict[str, str] = {}
         self._health: dict[str, str] = {}
         self.health_checks: dict[str, None] = {}
@@ -118,8 +118,7 @@ class Differences:
             self._health[event.target] = event.health_digest
             self.health_checks.update(dict.fromkeys(event.health_of_apply))
         if isinstance(event, TargetStarted):
-            self._actions.update((action.key, action.name) for action in event.actions)
-            self._built_in.update(a.key for a in event.actions if a.uses.startswith("preflight/"))
+            self._actions.update((action.key, action) for action in event.actions)
             self._planned.update((task.key, task.name) for task in event.tasks)
         elif isinstance(event, ItemFinished) and event.status == "changed":
             self._items.setdefault((event.target, event.task), []).extend(event.changes)
@@ -152,9 +151,9 @@ class Differences:
         return self._sorted
 
     def user_task(self, task: str, name: str = "") -> tuple[str, str]:
-        """Return the key and full name of a task, or of the built-in action that it is a step of."""
-        if built_in := enclosing_actions(task, self._built_in):
-            task, name = built_in[0], self._actions[built_in[0]]
+        """Return the key and full name of a task, or of the built-in action that contains it."""
+        if built_in := builtin_action_of(task, self._actions):
+            task, name = built_in, self._actions[built_in].name
         return task, self._qualified_name(task, name or self._planned.get(task, task))
 
     def user_tasks(self, groups: Iterable[Difference]) -> list[UserTask]:
@@ -231,7 +230,7 @@ class Differences:
     def _qualified_name(self, task: str, name: str) -> str:
         """Return a task's name prefixed by its enclosing actions, to make it unambiguous."""
         actions = enclosing_actions(task, self._actions)
-        return ": ".join([*(self._actions[key] for key in actions), name])
+        return ": ".join([*(self._actions[key].name for key in actions), name])
 
     def _finish_task(self, event: TaskFinished) -> None:
         changes = self._items.pop((event.target, event.task), []) or event.changes

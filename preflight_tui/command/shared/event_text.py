@@ -66,6 +66,7 @@ from preflight_tui.views.outlook import (
     is_waiting,
     outlook_lines,
 )
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.script_run import OneTask, is_script
@@ -102,6 +103,7 @@ class TextView:
         invocation: Invocation | None = None,
     ) -> None:
         self._results = Results(in_full=full_report)
+        self._own_scripts = None if full_report else OwnScripts()
         self._invocation = invocation
         self._write = _discard if quiet else write
         self._write_summary = write
@@ -137,6 +139,8 @@ class TextView:
 
     def __call__(self, event: Event) -> None:
         """Show one event."""
+        if self._own_scripts is not None:
+            event = self._own_scripts.describe(event)
         events = [event] if self._script is None else self._script.rewrite(event)
         for shown in events:
             self._names(shown)
@@ -520,6 +524,8 @@ class TextView:
         if self._quiet:
             self._list_failures(event)
         else:
+            for reason in self._waves.halt_lines()[:1]:
+                self._write(self._join([("halted", "failed"), "  ", reason]))
             for line in [[], *report_lines(self._results, event, self._invocation)]:
                 self._write(paint(line, colour=self._colour))
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")

@@ -20,6 +20,7 @@ from preflight_tui.command.shared.report.text import problem_lines, report_lines
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.cells import aligned, cell_width, fit_width, padded
 from preflight_tui.views.clock import format_stopwatch, parse_timestamp
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.parts import Parts, text_of
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.script_run import OneTask, is_script
@@ -38,6 +39,7 @@ class TerminalView:
         self, out: TextIO, *, colour: bool, fail_lines: int | None, invocation: Invocation | None
     ) -> None:
         self.live = LiveLines(out, self._live_lines, colour=colour)
+        self._own_scripts = OwnScripts()
         self._invocation = invocation
         self._results = Results(fail_lines=fail_lines)
         self._names = TaskNames()
@@ -49,6 +51,7 @@ class TerminalView:
         self._has_printed = False
 
     def __call__(self, event: Event) -> None:
+        event = self._own_scripts.describe(event)
         for shown in [event] if self._script is None else self._script.rewrite(event):
             self._names(shown)
             self._results(shown)

@@ -15,7 +15,7 @@ from preflight_tui.views.wording import pluralize
 
 _MAX_LINES = 12  # of one task
 _MAX_PATHS = 6
-_MAX_NEW_LINES = 3  # of a file that is added or removed
+_FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
 _MAX_LINE_CHARS = 300
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
@@ -27,11 +27,11 @@ class ChangeText:
         self._differences = differences
         self._layout = layout
         self._for_review = for_review
+        self._changed = differences.changed_tasks()
 
     def lines(self) -> list[Parts]:
-        changed = self._differences.changed_tasks()
-        lines = [line for task in changed for line in self._task(task, _sign(task))]
-        listed = {task.key for task in changed}
+        lines = [line for task in self._changed for line in self._task(task, _sign(task))]
+        listed = {task.key for task in self._changed}
         later: list[str] = []
         for task in self._differences.conditional_tasks():
             if self._layout.in_full or any(map(_may_delete, task.groups)):
@@ -105,14 +105,15 @@ class ChangeText:
         return lines + _indented(preview_lines([], outlook))
 
     def _diff(self, change: Change, *, is_brief: bool) -> list[Parts]:
-        """Return a path with the lines that differ. A whole file is shown only if it is short."""
+        """Return a path with the lines that differ."""
         head, *body = [self._short(line) for line in diff_lines([change]) if line]
         head = [(text, "" if style == "bold" else style) for text, style in head]
         if change.before is not None and change.after is not None:
             return [head, *(line for line in body if text_of(line)[0] in "+-\\")]
         if len(body) == 1 and "\n" not in (change.before or change.after or ""):
             return [[*head, (f": {text_of(body[0])[1:]}", "muted")]]  # such as "a directory"
-        if body and (is_brief or (len(body) > _MAX_NEW_LINES and not self._for_review)):
+        has_room = len(body) == 1 or len(self._changed) <= _FEW_TASKS or self._for_review
+        if body and (is_brief or not has_room):
             self._layout.is_shortened = True
             return [[*head, (f": {pluralize(len(body), 'line')}", "muted")]]
         return [head, *body]

@@ -53,9 +53,9 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
     kinds = {problem.kind for problem in results.problems.all()}.difference(NOTICES)
     needs_fix = bool(kinds - {Kind.OFFLINE, Kind.SURVIVED})
     label = "Next, after a fix" if needs_fix else "Next"
-    if kinds == {Kind.OFFLINE} and end.status != "cancelled":
-        label = "Next, once online"
     is_complete = not results.cancelled_by and end.status not in ("cancelled", "crashed")
+    if kinds == {Kind.OFFLINE} and is_complete:
+        label = "Next, once online"
     review_file = invocation.review_file if invocation else None
 
     def again(label: str, command: str, *more: str) -> Step | None:

@@ -26,6 +26,7 @@ from preflight.events import (
 from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.outlook import is_waiting
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.warnings import around_name
 from preflight_tui.views.wording import pluralize
 
@@ -128,7 +129,7 @@ class Problems:
                 if self.kinds_of(event.target).issubset(NOTICES):
                     is_review = event.reason == Reason.NOT_AS_REVIEWED
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.FAILED
-                    self._add(kind, event, event.message)
+                    self._add(kind, event, event.message or explain(event.reason))
             case _:
                 pass
 
@@ -150,7 +151,7 @@ class Problems:
             self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
         elif event.status == "failed":
             step = f"\nin its step: {event.name}" if task[0] != event.task else ""
-            cause = (cause or "no reason given").rstrip() + step
+            cause = (cause or explain(event.reason) or "no reason given").rstrip() + step
             self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
             self.left_out.setdefault(event.target, set())
         elif event.status == "cancelled":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from preflight.events import RunFinished
@@ -44,7 +45,11 @@ def report_lines(
     for section in ([] if results.is_command else changes.lines(), trouble):
         lines += [*section, []] if section else []
 
-    lines += layout.wrap(_totals(results, end), "bold", indent="")
+    totals = _totals(results, end)
+    for text in (
+        re.split(r"(?<=[:.]) (?=\d+ machine)", totals) if 0 < width < len(totals) else [totals]
+    ):
+        lines += layout.wrap(text, "bold", indent="")
     if layout.is_shortened or (shows_output and results.problems.hides_output):
         replay = typed(["replay", end.run_id, "-v"])
         lines.append([("Details: add -v" if results.is_check else f"Details: {replay}", "muted")])
