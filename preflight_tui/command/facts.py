@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from argparse import ArgumentParser, Namespace
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import cast
 
@@ -25,6 +25,7 @@ from preflight_tui.command.shared.host_keys import announce_new_keys
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.views.sanitize import one_line
 
 
@@ -35,7 +36,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--timeout", type=duration, metavar="TIME", help="overall time limit, such as 30s"
     )
-    add_output_flags(parser)
+    add_output_flags(parser, outputs=("text", "json", "csv"))
 
 
 def run(args: Namespace) -> int:
@@ -58,6 +59,8 @@ def run(args: Namespace) -> int:
     if args.output == "json":
         errors = {name: {"reason": exc.reason, "error": exc.message} for name, exc in failed}
         print_json({"facts": facts, "unreachable": errors})
+    elif args.output == "csv":
+        _print_csv([host.name for host in hosts], facts, dict(failed))
     elif facts:
         # PyYAML's type stubs are incomplete.
         dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
@@ -66,6 +69,36 @@ def run(args: Namespace) -> int:
     for name, exc in failed:
         print_error(f"{name}: {one_line(exc.message)}")
     return 1 if failed else 0
+
+
+def _print_csv(
+    targets: list[str], facts: dict[str, dict[str, object]], errors: dict[str, PreflightError]
+) -> None:
+    """Print a row for each target and a column for each fact, except for the environment."""
+    rows: list[dict[str, object]] = []
+    for target in targets:
+        row: dict[str, object] = {"target": target}
+        row["error"] = errors[target].message if target in errors else None
+        for name, value in facts.get(target, {}).items():
+            if name != "env":
+                row.update(_leaves(f"facts.{name}" if name in row else name, value))
+        rows.append(row)
+    print_csv([*dict.fromkeys(name for row in rows for name in row)], rows)
+
+
+def _leaves(name: str, value: object) -> Iterator[tuple[str, object]]:
+    """Flatten a fact into dotted names. A list of plain values stays in one cell."""
+    if isinstance(value, dict):
+        for key, child in cast("dict[object, object]", value).items():
+            yield from _leaves(f"{name}.{key}", child)
+    elif isinstance(value, list):
+        items = cast("list[object]", value)
+        if any(isinstance(item, dict | list) for item in items):
+            yield from _leaves(name, dict(enumerate(items)))
+        elif items:
+            yield name, ", ".join(map(str, items))
+    else:
+        yield name, value
 
 
 def _mask_environment(facts: dict[str, object]) -> dict[str, object]:

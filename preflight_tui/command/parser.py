@@ -11,6 +11,7 @@ from typing import Any, NoReturn, Protocol, cast
 
 from preflight.errors import EXIT_USAGE
 from preflight.project.parsing.suggest import did_you_mean
+from preflight_tui.command.flag_groups import group_flags
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
@@ -56,6 +57,19 @@ class Parser(ArgumentParser):
     def positionals(self) -> list[Action]:
         """The positional arguments, in order."""
         return [action for action in self.arguments if not action.option_strings]
+
+    def format_help(self) -> str:
+        """Return the help, with the common flags first and the others in groups."""
+        formatter = self.formatter_class(prog=self.prog)
+        formatter.add_usage(self.usage, self.arguments, [])
+        formatter.add_text(self.description)
+        sections = {"positional arguments": self.positionals, **group_flags(self.arguments)}
+        for heading, actions in sections.items():
+            formatter.start_section(heading)
+            formatter.add_arguments(actions)
+            formatter.end_section()
+        formatter.add_text(self.epilog)
+        return formatter.format_help()
 
     def error(self, message: str) -> NoReturn:
         """Print the message and exit with code 2."""

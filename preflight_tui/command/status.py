@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from argparse import ArgumentParser, Namespace
+from datetime import datetime
 from pathlib import Path
 
 from msgspec import Struct, structs
@@ -23,6 +24,7 @@ from preflight_tui.command.shared.flags import (
 )
 from preflight_tui.command.shared.printing import print_error, print_json, print_table
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import text_of
 
@@ -36,7 +38,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="exit with 4 if changes are pending, else with 1 if a target is unhealthy or unknown",
     )
     add_plugin_flags(parser)
-    add_output_flags(parser, outputs=("text", "json", "prometheus"))
+    add_output_flags(parser, outputs=("text", "json", "csv", "prometheus"))
 
 
 def run(args: Namespace) -> int:
@@ -51,6 +53,9 @@ def run(args: Namespace) -> int:
     targets = [structs.replace(item, assessment=assessments[item.host.name]) for item in targets]
     if args.output == "json":
         print_json([_fields(status) for status in targets])
+    elif args.output == "csv":
+        rows = [_csv_row(status, time.time()) for status in targets]
+        print_csv([*rows[0]] if rows else ["target"], rows)
     elif args.output == "prometheus":
         from preflight.watch.metrics import exposition
 
@@ -59,7 +64,7 @@ def run(args: Namespace) -> int:
         _print_text(targets, time.time())
     if not args.exit_code or all(map(_is_sound, targets)):
         return EXIT_OK
-    return EXIT_PENDING if any(status.pending for status in targets) else EXIT_FAILED
+    return EXIT_PENDING if any(status.needs_apply for status in targets) else EXIT_FAILED
 
 
 def _is_sound(status: TargetStatus) -> bool:
@@ -72,7 +77,25 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
         for status in targets
     ]
     print_table(["target", "state", "reason"], rows, wrap=True)
+    sys.stdout.flush()  # so that the totals come last where both streams are captured
     print_error(", ".join(text_of(total.parts) for total in fleet.totals(targets)))
+
+
+def _csv_row(status: TargetStatus, now: float) -> dict[str, object]:
+    seen_at = status.sighting.seen_at
+    apply = next((each for each in status.history.results if each.mode == "apply"), None)
+    return {
+        "target": status.host.name,
+        "state": state_of(status).word,
+        "reason": fleet.reason_for(status, now),
+        "health": status.verdict,
+        "groups": ", ".join(status.host.groups),
+        "system": status.system,
+        "last seen": datetime.fromisoformat(seen_at) if seen_at else None,
+        "last apply": datetime.fromisoformat(apply.at) if apply else None,
+        "its playbook": apply.playbook if apply else None,
+        "its result": fleet.describe_outcome(apply)[0] if apply else None,
+    }
 
 
 def _playbooks(assessment: Assessment) -> dict[str, object]:
@@ -85,14 +108,14 @@ def _playbooks(assessment: Assessment) -> dict[str, object]:
     return playbooks
 
 
-def _without(value: Struct | None, internal: str) -> dict[str, object] | None:
+def _without(value: Struct | None, *internal: str) -> dict[str, object] | None:
     if value is None:
         return None
-    return {name: field for name, field in structs.asdict(value).items() if name != internal}
+    return {name: field for name, field in structs.asdict(value).items() if name not in internal}
 
 
 def _reason(uncertainty: Uncertainty) -> dict[str, object]:
-    fields = _without(uncertainty, "is_tolerated") or {}
+    fields = _without(uncertainty, "is_tolerated", "action") or {}
     return {name: None if value == "" else value for name, value in fields.items()}
 
 
@@ -114,7 +137,7 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "last_result": _without(status.last_result, "reason"),
         "pending": status.pending,
         "playbooks": _playbooks(assessment),
-        "reasons": [_reason(uncertainty) for uncertainty in assessment.uncertainties],
+        "reasons": [_reason(each) for each in (*assessment.uncertainties, *assessment.ignored)],
         "restart_due": restart if history.restart_cause else None,
         "health": _without(status.health, "check_keys"),
     }

@@ -12,7 +12,8 @@ from preflight.events import RolloutChanged, status_word, to_json
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.events.types import UNREACHABLE
-from preflight.history.findings import Cause, Uncertainty
+from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
+from preflight.plan.review import NOT_CHECKED_YET
 from preflight.status.state import State, state_of
 from preflight_tui.views.cells import padded
 from preflight_tui.views.clock import parse_timestamp
@@ -57,6 +58,7 @@ _CUT_SHORT = {
     "cancelled": "was cancelled",
     "unfinished": "died",
 }
+_AWAITED = "the rollout of {} stopped before its turn"
 _CAUSES = {
     Cause.INVALID: "{playbook} cannot be loaded: {detail}",
     Cause.DIED: "the run of {playbook} at {time} died",
@@ -84,7 +86,7 @@ _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "unseen": lambda status: status.reachable is None,
     "healthy": lambda status: status.verdict == "healthy",
     "unhealthy": lambda status: status.verdict == "unhealthy",
-    "drifted": lambda status: status.pending,
+    "drifted": lambda status: status.needs_apply,
     "unknown": lambda status: status.uncertainties or status.verdict == "unknown",
     "restart": lambda status: status.history.restart_cause,
     "running": lambda status: status.active_run,
@@ -142,13 +144,28 @@ def reason_for(status: TargetStatus, now: float) -> str:
             if health.verdict == "unknown"
             and (status.reachable is not False or not health.reason.startswith(UNREACHABLE))
         ),
-        *(describe(uncertainty, now) for uncertainty in status.uncertainties),
+        *(describe(each, now) for each in status.uncertainties if not _is_implied(each, status)),
     ]
     if state is State.UNCHECKED and not reasons:
         has_playbook = status.assessment is not None and status.assessment.playbooks
         reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
+    if state is State.IN_ORDER and status.assessment and status.assessment.ignored:
+        names = [*dict.fromkeys(map(_subject, status.assessment.ignored))]
+        reasons.append(f"ignored a failure of {join_truncated(names, _MAX_NAMED_TASKS)}")
     reasons.append(_doubtful_age(status, state, now))
     return "; ".join(dict.fromkeys(one_line(reason) for reason in reasons if reason))
+
+
+def _is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
+    """Return whether an uncertainty merely follows from another reason in the target's row."""
+    playbook, assessment = uncertainty.playbook, status.assessment or Assessment()
+    if uncertainty.cause is Cause.MISSED:
+        return playbook in assessment.awaited
+    if uncertainty.cause is Cause.UNCHECKED:
+        return any(each.is_failure and each.playbook == playbook for each in status.uncertainties)
+    # A check cannot decide a task that waits for a pending one.
+    is_undecided = uncertainty.is_tolerated and NOT_CHECKED_YET in uncertainty.detail
+    return is_undecided and bool(assessment.pending)
 
 
 def _doubtful_age(status: TargetStatus, state: State, now: float) -> str:
@@ -189,8 +206,20 @@ def _failure_reasons(status: TargetStatus, now: float) -> list[str]:
     return [result.message or f"the {result.mode} of {result.playbook} did not finish"]
 
 
+def _changes(assessment: Assessment) -> list[PendingTask]:
+    """Return the pending tasks, with one step to stand for each built-in action."""
+    by_change = {(task.playbook, task.action or task.key): task for task in assessment.pending}
+    return list(by_change.values())
+
+
+def _subject(uncertainty: Uncertainty) -> str:
+    return uncertainty.action or next(iter(uncertainty.tasks.values()), uncertainty.playbook)
+
+
 def _pending_reasons(status: TargetStatus) -> Iterator[str]:
-    names = [task.name for task in status.assessment.pending] if status.assessment else []
+    assessment = status.assessment or Assessment()
+    names = [task.action or task.name for task in _changes(assessment)]
+    yield from map(_AWAITED.format, assessment.awaited)
     result = status.last_result
     if names and result is not None and result.reason == Reason.NOT_AS_REVIEWED:
         yield "it differed from the review"
@@ -206,7 +235,7 @@ def describe(uncertainty: Uncertainty, now: float) -> str:
     is_today = moment[:3] == time.localtime(now)[:3]
     text = _CAUSES[uncertainty.cause].format(
         playbook=uncertainty.playbook or "the state",
-        task=next(iter(uncertainty.tasks.values()), uncertainty.playbook),
+        task=_subject(uncertainty),
         time=time.strftime("%H:%M" if is_today else "%Y-%m-%d %H:%M", moment),
         detail=_first_line(uncertainty.detail) or "failed or could not be checked",
     )
@@ -297,10 +326,13 @@ def summary_lines(status: TargetStatus, now: float) -> list[Parts]:
         lines.append(label(name, [(describe(uncertainty, now), style), (f"  {tasks}", "muted")]))
     if status.assessment is None:
         return lines
-    for task in status.assessment.pending:
+    lines += [label("ignored", [(describe(each, now), "")]) for each in status.assessment.ignored]
+    for playbook in status.assessment.awaited:
+        lines.append(label("pending", [(plain(_AWAITED.format(playbook)), "would")]))
+    for task in _changes(status.assessment):
         age = f", {_ago(task.at, now)}" if task.at else ""
         source = (f"  {plain(task.playbook)}{age}", "muted")
-        lines.append(label("pending", [(plain(task.name), "would"), source]))
+        lines.append(label("pending", [(plain(task.action or task.name), "would"), source]))
     return lines
 
 

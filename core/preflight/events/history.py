@@ -240,9 +240,9 @@ def read_run(folder: Path) -> PastRun:
 
 
 def prune(project: Path, keep: int) -> None:
-    """Remove all but the newest ``keep`` finished runs.
+    """Remove all but the newest ``keep`` finished runs of each kind.
 
-    Ad-hoc commands and runs of ``health`` are counted separately, so they push out no other runs.
+    Applies, checks, ad-hoc commands and runs of ``health`` do not push each other out.
     The passes of ``watch`` are not counted.
     """
     with contextlib.suppress(OSError):
@@ -250,10 +250,11 @@ def prune(project: Path, keep: int) -> None:
             return
     runs = list_runs(project, include=lambda folder: not is_pass(folder))
     finished = [run for run in runs if run.finished is not None]
-    groups: dict[tuple[bool, bool], list[PastRun]] = {}
+    groups: dict[tuple[bool, bool, bool], list[PastRun]] = {}
     for run in finished:
         is_health = run.started is not None and run.started.health_only
-        groups.setdefault((run.is_script, is_health), []).append(run)
+        is_check = run.started is not None and run.started.mode == "check"
+        groups.setdefault((run.is_script, is_health, is_check), []).append(run)
     for group in groups.values():
         for run in group[max(0, keep) :]:
             shutil.rmtree(run.folder, ignore_errors=True)

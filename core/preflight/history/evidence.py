@@ -43,6 +43,7 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     ``status`` is the target's, with its ``reason``, or ``unfinished``. ``keys_checksum`` is that of
     the playbook's task keys, and is ``None`` for a run of a release that recorded no bases.
+    ``is_in_wave`` means that a rollout has found that the target needs a change.
     """
 
     at: str
@@ -52,6 +53,7 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
     keys_checksum: int | None = None
     step: int = 0
     reason: str = ""
+    is_in_wave: bool = False
 
     @property
     def is_unfinished_apply(self) -> bool:
@@ -63,7 +65,8 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     ``incomplete`` says why it has no result, with the ``error``; that ``is_tolerated`` if it did
     not fail the run. ``is_disabled`` means that its condition was false. ``basis`` is ``None`` in
-    the findings of earlier releases, of which only pending tasks are kept.
+    the findings of earlier releases, of which only pending tasks are kept. ``has_run`` means that
+    the latest apply to try the task on this basis got past it, whatever checks have found since.
     """
 
     playbook: str
@@ -79,6 +82,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     is_disabled: bool = False
     error: str = ""
     is_tolerated: bool = False
+    has_run: bool = False
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -149,6 +153,11 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             at, run.run_id, run.mode, status="unfinished", keys_checksum=checksum, step=self.step
         )
 
+    def join_wave(self, run: Run) -> None:
+        attempt = self.attempts.get(run.playbook)
+        if attempt is not None and attempt.run_id == run.run_id:
+            self.attempts[run.playbook] = replace(attempt, is_in_wave=True)
+
     def begin_change(self, run: Run, event: TaskStarted) -> None:
         """Count a task as died until it finishes, and drop what was found for it on other bases."""
 
@@ -173,6 +182,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             return
         self.evidence.pop(legacy_identity(run.playbook, event.task), None)
         entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
+        entry = replace(entry, has_run=_has_run(run, event, previous))
         differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
@@ -244,6 +254,14 @@ def _entry_for(run: Run, event: TaskStarted | TaskFinished) -> Evidence:
         run_id=run.run_id,
         basis=event.basis,
     )
+
+
+def _has_run(run: Run, event: TaskFinished, previous: Evidence | None) -> bool:
+    if run.mode == "check" or event.reason == Reason.NOT_APPROVED:
+        # Earlier releases stored only was_applied.
+        return previous is not None and (previous.has_run or previous.was_applied)
+    is_past = event.status in ("ok", "changed", "ignored") or event.reason == Reason.WHEN_FALSE
+    return is_past and not event.sources_changed
 
 
 def _would_change(run: Run, event: TaskFinished) -> bool:

@@ -33,6 +33,7 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
 
     ``at`` and ``run_id`` identify the run that the cause refers to, if any. A failure
     ``is_tolerated`` if it did not fail the run: it was ignored, or a check could not decide.
+    ``action`` names the built-in action that the first task is a step of.
     """
 
     cause: Cause
@@ -42,6 +43,7 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
     run_id: str = ""
     detail: str = ""
     is_tolerated: bool = False
+    action: str = ""
 
     @property
     def is_failure(self) -> bool:
@@ -49,7 +51,10 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class PendingTask(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A task that an apply would run. ``run_id`` found that, and knew the task as ``run_key``."""
+    """A task that an apply would run. ``run_id`` found that, and knew the task as ``run_key``.
+
+    A step of a built-in action has the name of that ``action``.
+    """
 
     playbook: str
     key: str
@@ -57,6 +62,7 @@ class PendingTask(msgspec.Struct, frozen=True, omit_defaults=True):
     at: str = ""
     run_id: str = ""
     run_key: str = ""
+    action: str = ""
 
 
 class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -67,6 +73,8 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     playbook, a check that was added after the last verdict. ``was_left_out`` means that a
     playbook's latest run was cancelled or halted before it started on the target.
     ``superseded_health`` lists the playbooks whose checks have all passed elsewhere since.
+    ``awaited`` lists those whose rollout had a change for the target, but stopped before its wave;
+    which tasks differ is not known. ``ignored`` has the failures that ``ignore_errors`` let pass.
     """
 
     playbooks: dict[str, str] = {}
@@ -75,8 +83,10 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     new_health_checks: dict[str, str] = {}
     was_left_out: bool = False
     superseded_health: list[str] = []
+    awaited: list[str] = []
+    ignored: list[Uncertainty] = []
 
     @property
     def has_nothing_pending(self) -> bool:
         """Whether it has a playbook, and nothing is pending or uncertain. Health does not count."""
-        return bool(self.playbooks) and not self.pending and not self.uncertainties
+        return bool(self.playbooks) and not (self.pending or self.uncertainties or self.awaited)

@@ -20,6 +20,7 @@ from preflight.events import (
     Event,
     HealthChecked,
     ItemFinished,
+    RolloutPlanned,
     RunStarted,
     TargetFinished,
     TargetStarted,
@@ -57,6 +58,7 @@ _RELEVANT = {
     b'{"type":"health_checked"': b"",
     b'{"type":"target_started"': b'"health":[{',
     b'{"type":"target_finished"': b"",
+    b'{"type":"rollout_planned"': b"",
     b'{"type":"run_started"': b"",
 }
 
@@ -97,7 +99,7 @@ class _LegacyDrift(msgspec.Struct):
 
 
 class TargetHistory(msgspec.Struct, omit_defaults=True):
-    """A target's recent results, newest first.
+    """A target's recent results, newest first. Its latest apply is always among them.
 
     ``restart_cause`` names the task that needs a restart, as of ``restart_at``, or is empty.
     The dictionaries are keyed by playbook: ``started_checks`` has the keys of the health checks
@@ -280,6 +282,10 @@ class _Summary:
             self._note_check_values(run, event)
         elif isinstance(event, TargetStarted):
             self._begin_health(run, event)
+        elif isinstance(event, RolloutPlanned):
+            for wave in event.waves:
+                for target in set(wave.targets).difference(wave.passed, event.offline):
+                    self._ledger(target).join_wave(run)
         elif isinstance(event, RunStarted) and examines_tasks:
             self._begin_run(run, event, reader.groups)
 
@@ -413,7 +419,10 @@ class _Summary:
                 break
         if result is not None:
             results.insert(0, result)
+            last_apply = next((each for each in results if each.mode == "apply"), None)
             del results[_MAX_RESULTS:]
+            if last_apply is not None and last_apply not in results:
+                results[-1] = last_apply
 
 
 def _first_line(text: str) -> str:

@@ -14,6 +14,9 @@ up to date, pending, or uncertain for some :class:`Cause`.
 Two kinds of task skip these steps. One with ``on_change`` is pending exactly while it is due, and
 so is any task that the target's state file lists as *owed*: due, or half applied.
 
+As in ``watch``, two things leave nothing pending: an ignored failure, and a *routine* task once it
+has run. That is a command that runs in every apply, or a task that follows from one.
+
 A target has nothing pending only if it has a playbook and every task is up to date. Besides, its
 playbooks and state must load, no playbook's latest run was refused, its last login did not fail,
 and no restart is due. The *state* ``up to date`` (``state.py``) also needs contact and health.
@@ -44,6 +47,7 @@ from preflight.history.evidence import (
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
+from preflight.project.actions import BUILTIN_PREFIX
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
@@ -112,6 +116,8 @@ class _Verdict(NamedTuple):
     is_pending: bool = False
     uncertainty: Uncertainty | None = None
     later_writes: Sequence[Write] = ()  # which may have changed the result that it registered
+    is_routine: bool = False
+    ignored: Uncertainty | None = None
 
     def uncertain(self, cause: Cause, run: Evidence | Attempt) -> _Verdict:
         return self._replace(uncertainty=_because(cause, run))
@@ -150,7 +156,7 @@ def _a_later_apply_died(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
 
 def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
     """A check would not give it the result of a change, or the result from another run."""
-    for source in (verdict.evidence for verdict in task.results_read):
+    for source in (verdict.evidence for verdict in task.results_read if not verdict.is_routine):
         if source is not None and (source.was_applied or source.run_id != entry.run_id):
             return found.uncertain(Cause.UNVERIFIED, entry)
     return None
@@ -162,13 +168,6 @@ def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) 
         for write in verdict.later_writes:
             if (write.run_id, write.name) != (entry.run_id, entry.name):
                 return found.uncertain(Cause.UNVERIFIED, entry)
-    return None
-
-
-def _it_changes_every_time(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """A command without a guard is pending again as soon as it has run."""
-    if entry.was_applied and always_changes(task.inputs):
-        return found._replace(is_pending=True)
     return None
 
 
@@ -201,7 +200,6 @@ _EXPIRY_RULES: Sequence[Callable[[_Task, _Verdict, Evidence], _Verdict | None]] 
     _a_later_apply_died,
     _it_used_other_results,
     _it_used_an_outdated_reading,
-    _it_changes_every_time,
     _it_was_overwritten,
 )
 
@@ -209,6 +207,39 @@ _EXPIRY_RULES: Sequence[Callable[[_Task, _Verdict, Evidence], _Verdict | None]] 
 def _after_expiry(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict:
     verdicts = (rule(task, found, entry) for rule in _EXPIRY_RULES)
     return next(filter(None, verdicts), found)
+
+
+def _is_routine(task: _Task) -> bool:
+    """Return whether no check can find the task settled, even right after an apply."""
+    spec = task.inputs.spec
+    causes = spec.on_change or spec.reads
+    if any(task.earlier[key].is_routine for key in causes if key in task.earlier):
+        return True
+    is_guarded = spec.reads and any(each.when is not None for each in (spec, *spec.actions))
+    return not (spec.on_change or spec.read_only or is_guarded) and always_changes(task.inputs)
+
+
+def _follows_ignored_failure(task: _Task) -> bool:
+    """Return whether the latest apply gave up the task's action, which has ``ignore_errors``."""
+    prefixes = tuple(f"{each.key}/" for each in task.inputs.spec.actions if each.ignore_errors)
+    attempt = task.attempt
+    if not prefixes or attempt is None or attempt.mode != "apply":
+        return False
+    return any(
+        key.startswith(prefixes) and verdict.ignored and verdict.ignored.run_id == attempt.run_id
+        for key, verdict in task.earlier.items()
+    )
+
+
+def _without_expected(task: _Task, found: _Verdict) -> _Verdict:
+    """Drop what the playbook expects: an ignored failure, and the next run of a routine task."""
+    found, entry = found._replace(is_routine=_is_routine(task)), found.evidence
+    settled = found._replace(is_pending=False, uncertainty=None)
+    if entry is not None and entry.is_tolerated and task.inputs.spec.tolerates_failure:
+        return settled._replace(ignored=found.uncertainty)
+    if entry is not None and found.is_routine and entry.has_run:
+        return settled if entry.incomplete is None or entry.is_tolerated else found
+    return settled if _follows_ignored_failure(task) else found
 
 
 def _what_changed(then: Basis, today: Basis) -> Cause:
@@ -242,8 +273,18 @@ def _as_handler(spec: TaskSpec, found: _Verdict, *, is_due: bool) -> _Verdict:
     """A task with ``on_change`` needs no evidence: it is pending exactly if it is due."""
     entry = found.evidence
     if not is_due or (entry is not None and entry.is_disabled and not spec.reads):
-        return _Verdict(found.identity)
+        return _Verdict(found.identity, is_routine=found.is_routine)
     return found._replace(is_pending=True, uncertainty=found.uncertainty if entry else None)
+
+
+def _builtin_action(spec: TaskSpec, scopes: Scopes) -> str:
+    """Return the name of the outermost built-in action that a task is a step of, or ""."""
+    for action in reversed([*spec.actions]):
+        if action.ref.startswith(BUILTIN_PREFIX):
+            with suppress(PreflightError):
+                return str(render(action.name, scopes.of(action)))
+            return action.name
+    return ""
 
 
 def _because(cause: Cause, run: Evidence | Attempt) -> Uncertainty:
@@ -282,6 +323,8 @@ class _Assessor:
         self._uncertain_tasks: set[object] = set()
         self._new_health_checks: dict[str, str] = {}
         self._was_left_out = False
+        self._awaited: list[str] = []
+        self._ignored: dict[object, Uncertainty] = {}
 
     def result(self) -> Assessment:
         return Assessment(
@@ -290,6 +333,8 @@ class _Assessor:
             uncertainties=sorted(self._uncertainties.values(), key=lambda each: _RANKS[each.cause]),
             new_health_checks=self._new_health_checks,
             was_left_out=self._was_left_out,
+            awaited=self._awaited,
+            ignored=list(self._ignored.values()),
         )
 
     def add(self, uncertainty: Uncertainty) -> Uncertainty:
@@ -322,12 +367,15 @@ class _Assessor:
             has_due_item = bool(due_indexes(inputs, playbook.digests, due_items[spec.key]))
             is_owed = spec.key in owed or has_due_item
             verdicts[spec.key] = await self._judge(task, plan, is_owed=is_owed)
-            self._report(task, verdicts[spec.key])
+            self._report(task, verdicts[spec.key], scopes)
         entries = [each.evidence for each in verdicts.values() if each.evidence is not None]
         oldest = min(entries, key=lambda entry: entry.step, default=None)
         self._playbooks[playbook.name] = oldest.at if oldest else ""
-        if attempt and attempt.status == "not_started" and oldest and oldest.step < attempt.step:
-            self._was_left_out = True
+        if attempt is not None and attempt.status == "not_started":
+            is_older = oldest is not None and oldest.step < attempt.step
+            self._was_left_out |= is_older
+            if attempt.is_in_wave and (is_older or oldest is None):
+                self._awaited.append(playbook.name)
         if attempt is not None and attempt.status == "refused":
             refusal = replace(_because(Cause.REFUSED, attempt), playbook=playbook.name)
             self.add(replace(refusal, detail=_REFUSALS.get(attempt.reason, "cannot run here")))
@@ -346,7 +394,7 @@ class _Assessor:
             return PlaybookState(version=VERSION, target=self._target)
 
     async def _judge(self, task: _Task, plan: TargetPlan, *, is_owed: bool) -> _Verdict:
-        spec, verdict = task.inputs.spec, await self._look_up(task, plan)
+        spec, verdict = task.inputs.spec, _without_expected(task, await self._look_up(task, plan))
         if spec.on_change:
             triggers = [task.earlier[key] for key in spec.on_change if key in task.earlier]
             is_due = is_owed or any(trigger.is_pending for trigger in triggers)
@@ -396,19 +444,29 @@ class _Assessor:
             return replace(uncertainty, cause=Cause.RUNNING)
         return uncertainty
 
-    def _report(self, task: _Task, verdict: _Verdict) -> None:
-        if not verdict.is_pending and verdict.uncertainty is None:
+    def _report(self, task: _Task, verdict: _Verdict, scopes: Scopes) -> None:
+        is_settled = not verdict.is_pending and verdict.uncertainty is None
+        if is_settled and verdict.ignored is None:
             return
         spec, entry, playbook = task.inputs.spec, verdict.evidence, task.playbook.name
         name = entry.name if entry is not None and entry.key == spec.key else spec.name
         with suppress(PreflightError):
             name = str(render(spec.name, task.inputs.scope))
+        action = _builtin_action(spec, scopes)
+        if verdict.ignored is not None:
+            ignored = replace(
+                verdict.ignored, playbook=playbook, tasks={spec.key: name}, action=action
+            )
+            self._ignored.setdefault(verdict.identity, ignored)
+        if is_settled:
+            return
         if verdict.is_pending:
-            pending = PendingTask(playbook, spec.key, name)
+            pending = PendingTask(playbook, spec.key, name, action=action)
             if entry is not None:
                 pending = replace(pending, at=entry.at, run_id=entry.run_id, run_key=entry.key)
             self._pending.setdefault(verdict.identity, pending)
         uncertainty = self._with_latest_run(verdict, task.attempt)
         if uncertainty is not None and verdict.identity not in self._uncertain_tasks:
             self._uncertain_tasks.add(verdict.identity)
-            self.add(replace(uncertainty, playbook=playbook)).tasks[spec.key] = name
+            uncertainty = replace(uncertainty, playbook=playbook, action=action)
+            self.add(uncertainty).tasks[spec.key] = name

@@ -47,7 +47,7 @@ def _has_failed(status: TargetStatus) -> bool:
 
 
 def _is_pending(status: TargetStatus) -> bool:
-    return bool(status.pending or status.history.restart_cause)
+    return bool(status.needs_apply or status.history.restart_cause)
 
 
 def _cannot_tell(status: TargetStatus) -> bool:

@@ -119,6 +119,11 @@ class TargetStatus(msgspec.Struct, frozen=True):
         return len(self.assessment.pending) or (0 if self.assessment.has_nothing_pending else None)
 
     @property
+    def needs_apply(self) -> bool:
+        """Whether a task is pending, or a rollout with a change for it stopped before its wave."""
+        return bool(self.assessment and (self.assessment.pending or self.assessment.awaited))
+
+    @property
     def pending_at(self) -> str:
         """The time of the oldest evidence that contributes to :attr:`pending`."""
         if self.assessment is None or self.pending is None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Sequence
 from typing import TextIO
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
@@ -29,6 +28,7 @@ from preflight.events.escaping import escape_controls
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import is_conditional
 from preflight_tui.views.outlook import DELETES_UNLISTED, is_waiting
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.sanitize import plain, plain_lines, plain_output
 from preflight_tui.views.warnings import Warnings
 
@@ -41,7 +41,7 @@ def junit_sink(out: TextIO) -> Sink:
     suites: dict[str, Element] = {}
     names = TaskNames()
     warnings = Warnings()
-    name_counts = Counter[tuple[str, str]]()  # by target and name
+    scripts = OwnScripts()
     dry_run = False
 
     def suite(target: str) -> Element:
@@ -50,9 +50,6 @@ def junit_sink(out: TextIO) -> Sink:
         return suites[target]
 
     def add_case(event: Event, name: str) -> Element:
-        name_counts[event.target, name] += 1
-        count = name_counts[event.target, name]
-        name = f"{name} ({count})" if count > 1 else name  # GitLab drops duplicate names
         attributes = {
             "name": _xml_text(name),
             "classname": _xml_text(event.target),
@@ -62,6 +59,7 @@ def junit_sink(out: TextIO) -> Sink:
 
     def on_event(event: Event) -> None:
         nonlocal dry_run
+        event = scripts.describe(event)
         names(event)
         warnings.add(event, names.of)
         match event:
@@ -114,16 +112,27 @@ def error_report(problems: Sequence[Problem]) -> str:
     root = Element("testsuites")
     suite = SubElement(root, "testsuite", name="preflight")
     for problem in problems:
-        case = SubElement(
-            suite, "testcase", name="configuration", classname=_xml_text(problem.file)
-        )
+        name = f"configuration, line {problem.line}" if problem.line else "configuration"
+        case = SubElement(suite, "testcase", name=name, classname=_xml_text(problem.file))
         _add_problem(case, "error", "configuration", plain(str(problem)))
     for element in (suite, root):
         _set_totals(element, 0.0)
     return _document(root)
 
 
+def _number_namesakes(root: Element) -> None:
+    """Make the names of cases distinct, because GitLab keeps one case per class and name."""
+    counts: dict[tuple[str, str], int] = {}
+    for case in root.iter("testcase"):
+        classname, name = case.attrib["classname"], case.attrib["name"]
+        while (classname, case.attrib["name"]) in counts:
+            counts[classname, name] += 1
+            case.set("name", f"{name} ({counts[classname, name]})")
+        counts[classname, case.attrib["name"]] = 1
+
+
 def _document(root: Element) -> str:
+    _number_namesakes(root)
     indent(root)
     # Character references keep the document valid whatever the encoding of stdout.
     body = tostring(root, encoding="us-ascii").decode()

@@ -85,7 +85,9 @@ def run_on_targets(home: Session, verb: Verb, names: Sequence[str]) -> None:
 
 def _playbooks_with_changes(home: Session, names: Sequence[str]) -> set[str]:
     assessments = (status.assessment for status in home.statuses(names))
-    return {task.playbook for each in assessments if each for task in each.pending}
+    known = [each for each in assessments if each]
+    awaited = {playbook for each in known for playbook in each.awaited}
+    return awaited | {task.playbook for each in known for task in each.pending}
 
 
 def describe_targets(names: Sequence[str]) -> str:

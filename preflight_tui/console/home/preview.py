@@ -20,6 +20,7 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.picture import Picture, Pixels, read_pixels
 from preflight_tui.views import fleet
 from preflight_tui.views.diff import diff_lines
+from preflight_tui.views.own_scripts import describe_file
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain
 
@@ -128,6 +129,7 @@ def _diffs(status: TargetStatus, extras: Extras) -> list[Parts]:
     lines: list[Parts] = []
     for task in status.assessment.pending:
         if (changes := extras.changes.get(task)) and len(lines) <= _MAX_DIFF_LINES:
+            changes = [describe_file(change) if task.action else change for change in changes]
             lines += [[], [(plain(task.name), "title")], *diff_lines(changes)[:-1]]
     if len(lines) > _MAX_DIFF_LINES:
         return [*lines[:_MAX_DIFF_LINES], [("A review shows the rest.", "muted")]]

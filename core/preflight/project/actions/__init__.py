@@ -15,7 +15,7 @@ from preflight.project.actions.remote import ACTION_NAME, is_remote, locate
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import misnamed
 
-_BUILTIN_PREFIX = "preflight/"
+BUILTIN_PREFIX = "preflight/"
 _PROJECT_FOLDER = "actions"
 _REF = re.compile(r"[\w.-]+(/[\w.-]+)*")
 
@@ -36,13 +36,13 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
             f"{ref!r} is not a valid action name: use a directory name below {_PROJECT_FOLDER}/, "
             "preflight/NAME, or host/org/repo@revision"
         )
-    is_builtin = ref.startswith(_BUILTIN_PREFIX)
+    is_builtin = ref.startswith(BUILTIN_PREFIX)
     root = Path(__file__).parent if is_builtin else project / _PROJECT_FOLDER
-    file = root / ref.removeprefix(_BUILTIN_PREFIX) / ACTION_NAME
+    file = root / ref.removeprefix(BUILTIN_PREFIX) / ACTION_NAME
     if not os.path.isfile(file):
         if is_builtin and os.path.isfile(project / _PROJECT_FOLDER / ref / ACTION_NAME):
             raise ConfigError(
-                f"cannot use {_PROJECT_FOLDER}/{ref}: {_BUILTIN_PREFIX} is reserved for "
+                f"cannot use {_PROJECT_FOLDER}/{ref}: {BUILTIN_PREFIX} is reserved for "
                 "built-in actions; move it to another directory"
             )
         known = builtin_actions() if is_builtin else [*project_actions(project), *builtin_actions()]
@@ -59,7 +59,7 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
 
 def builtin_actions() -> list[str]:
     """Return the names of the built-in actions."""
-    return sorted(f"{_BUILTIN_PREFIX}{name}" for name in _actions_in(Path(__file__).parent))
+    return sorted(f"{BUILTIN_PREFIX}{name}" for name in _actions_in(Path(__file__).parent))
 
 
 def project_actions(project: Path) -> list[str]:

@@ -193,10 +193,68 @@ async def test_a_run_that_is_still_going_has_not_died(site, monkeypatch):
     assert await site.verdict() == ("running", ["note"], {"running": ["note"]})
 
 
-async def test_a_command_without_a_guard_stays_pending(site):
-    site.playbook({"name": "Always", **sh("true")}, sh("touch made", creates="made"))
+async def test_a_command_without_a_guard_is_pending_only_until_it_has_run(site):
+    always = {"name": "Always", "register": "said", **sh("test ! -e broken")}
+    reader = {"name": "Read", "file": {"dest": "said", "content": "{{ said.stdout }}"}}
+    site.playbook(always, RELOAD | {"on_change": ["Always"]}, reader)
+    await site.check()
+    assert (await site.verdict())[:2] == ("pending", ["always", "reload"])
+    for run in (site.apply, site.check, site.check):
+        await run()
+        assert await site.verdict() == IN_ORDER
+    site.write("broken", "")
     await site.apply()
-    assert await site.verdict() == ("pending", ["always"], {})
+    assert (await site.verdict())[0] == "failed"
+    await site.check()
+    assert (await site.verdict())[:2] == ("pending", ["always", "reload"])
+
+
+async def test_a_command_that_a_reading_guards_is_pending_again_when_needed(site):
+    stat = {"register": "seen", "stat": {"path": "made"}}
+    site.playbook(stat, {"name": "Make", "when": "not seen.exists", **sh("touch made")})
+    await site.apply()
+    (site.folder / "made").unlink()
+    await site.check()
+    assert await site.verdict() == ("pending", ["make"], {})
+
+
+async def test_an_ignored_failure_is_named_and_leaves_nothing_pending(site):
+    fails = {"name": "Try", **sh("false")}
+    site.playbook(fails | {"ignore_errors": True})
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+    assert reason_for(await site.status(), 0) == "ignored a failure of Try"
+    await site.check()
+    assert await site.verdict() == IN_ORDER
+    site.write("actions/extra/action.yml", json.dumps({"name": "extra", "tasks": [fails, FINE]}))
+    site.playbook({"uses": "extra", "ignore_errors": True})
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
+
+
+async def test_the_machines_that_wait_behind_a_halt_are_pending(site):
+    site.targets("first", "second", "done")
+    make = sh("test ! -e broken; touch {{ target.name }}", creates="{{ target.name }}")
+    site.playbook(make, rollout={"waves": [1, "rest"]})
+    await site.apply()
+    (site.folder / "first").unlink()
+    (site.folder / "second").rename("broken")
+    await site.apply()
+    waiting = await site.status("second")
+    assert (state_of(waiting), waiting.needs_apply, waiting.pending) == ("pending", True, None)
+    assert reason_for(waiting, 0) == "the rollout of site.yml stopped before its turn"
+    assert await site.verdict("done") == IN_ORDER
+    (site.folder / "broken").unlink()
+    await site.apply()
+    assert await site.verdict("second") == IN_ORDER
+
+
+async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
+    monkeypatch.setattr("preflight.history.target_history._MAX_RESULTS", 2)
+    for run in (site.apply, site.check, site.check, site.check):
+        await run(settings={"keep_runs": 1})
+    assert [run.started.mode for run in list_runs(site.folder)] == ["check", "apply"]
+    assert [result.mode for result in (await site.status()).history.results] == ["check", "apply"]
 
 
 async def test_a_handler_that_was_left_out_is_pending(site):
@@ -218,14 +276,13 @@ async def test_a_task_that_used_an_outdated_reading_needs_a_check(site):
     assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
 
 
-@pytest.mark.parametrize(("ignore_errors", "state"), [(False, "failed"), (True, "unknown")])
-async def test_a_failure_is_named_and_outlasts_other_playbooks(site, ignore_errors, state):
-    look = {"name": "Look", "read_only": True, "ignore_errors": ignore_errors}
+async def test_a_failure_is_named_and_outlasts_other_playbooks(site):
+    look = {"name": "Look", "read_only": True}
     site.playbook(look | sh("echo no desktop is installed >&2; exit 1"))
     site.other(FINE)
     await site.apply()
     await site.apply("other.yml")
-    assert await site.verdict() == (state, [], {"failed": ["look"]})
+    assert await site.verdict() == ("failed", [], {"failed": ["look"]})
     reason = reason_for(await site.status(), 0)
     assert reason.startswith("Look: ")
     assert "no desktop is installed" in reason
@@ -345,9 +402,10 @@ async def test_a_cured_target_is_not_failed_by_its_unhealthy_run(site):
     site.playbook({"name": "Always", **sh("true")}, health=health)
     await site.apply()
     assert (await site.verdict())[0] == "unhealthy"
+    site.playbook(NOTE, health=health)
     site.write("up", "")
     await site.check(health="only")
-    assert (await site.verdict())[0] == "pending"
+    assert (await site.verdict())[0] == "unchecked"
 
 
 async def test_a_task_may_use_a_reading_that_only_unrelated_tasks_follow(site):
@@ -421,7 +479,7 @@ async def test_a_real_failure_is_not_hidden_by_an_ignored_one(site):
     site.playbook(ignored, {"name": "Must", "assert": {"that": "false"}})
     await site.apply()
     (uncertainty,) = (await site.status()).uncertainties
-    assert (uncertainty.is_failure, [*uncertainty.tasks]) == (True, ["try", "must"])
+    assert (uncertainty.is_failure, [*uncertainty.tasks]) == (True, ["must"])
 
 
 async def test_a_damaged_state_is_not_in_order(site):
@@ -498,11 +556,12 @@ async def test_a_later_write_adds_no_doubt_to_a_task_that_is_pending_anyway(site
     assert await site.verdict() == ("pending", ["note"], {})
 
 
-async def test_the_first_of_several_ignored_failures_is_quoted(site):
+async def test_each_ignored_failure_is_quoted(site):
     site.playbook(*({"ignore_errors": True, "assert": {"that": f"1 == {n}"}} for n in (2, 3)))
     await site.apply()
-    (uncertainty,) = (await site.status()).uncertainties
-    assert "1 == 2" in uncertainty.detail
+    first, second = (await site.status()).assessment.ignored
+    assert "1 == 2" in first.detail
+    assert "1 == 3" in second.detail
 
 
 RUNS = {"name": "Runs", **sh("test -e {{ vars.flag }}")}

@@ -34,7 +34,7 @@ async def test_a_changed_item_does_not_hide_an_ignored_one(site):
     loop = {"name": "Loop", "for_each": ["note", "page.txt/x"], "ignore_errors": True}
     site.playbook(loop | {"file": files})
     await site.apply()
-    assert await site.verdict() == ("unknown", [], {"failed": ["loop"]})
+    assert [each.tasks for each in (await site.status()).assessment.ignored] == [{"loop": "Loop"}]
 
 
 async def test_a_killed_apply_voids_the_evidence_until_the_task_is_checked(site):
@@ -87,4 +87,5 @@ async def test_in_a_generated_history_nothing_pending_means_that_the_files_are_r
             await site.check(killed, tags=["other"] if killed == "site.yml" else [])
         paths = [site.folder / name for name in names]
         is_right = all(path.is_file() and path.read_text() == "a" for path in paths)
-        assert ((await site.status()).pending == 0) == is_right
+        status = await site.status()
+        assert (status.pending == 0 and not status.assessment.ignored) == is_right
