@@ -15,7 +15,9 @@ if ($env:VERB -eq 'remove') {
 if ($env:VERB -eq 'stop') {
     return -not [IO.File]::Exists("$folder/stopped")
 }
-if ($launcher -and $env:VERB -eq 'start' -and $env:CHANGED -eq 'false') {
+# A launcher of release 0.5.0 is replaced. In a dry run, the installed script does not know that yet.
+$isOld = "$(Get-Content -LiteralPath "$folder/log/status" -ErrorAction Ignore)" -match '^\S* \w+ \d+ \d+$'
+if ($launcher -and $env:VERB -eq 'start' -and $env:CHANGED -eq 'false' -and -not $isOld) {
     $description = & $launcher 'is-started' $env:APP
     if ($LASTEXITCODE -eq 0) {
         return @{ needs_change = $false; message = "$description" }

@@ -48,6 +48,7 @@ tasks:
       content: |
         {
           "account": {{ username | tojson }},
+          "page": {{ url | tojson }},
           "command": "%SystemRoot%/System32/WindowsPowerShell/v1.0/powershell.exe",
           "args": ["-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File", {{ (folder ~ '/browser.ps1') | tojson }}]
         }

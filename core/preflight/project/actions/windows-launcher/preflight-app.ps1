@@ -9,28 +9,53 @@
 #   stopped    the app must not run
 #   held       the same during a swap, for a limited time in case the controller is lost
 #   request    changes whenever the app is to close, and to start afresh when it may
+#   build      the name of the build, for "status"
 #
-# The account can write only to log\, which holds the log, the launcher's lock, the file "paused",
-# and the status: the request that was served last, the phase, the app's start and the crashes in a row.
+# The account can write only to log\, which holds the log, the launcher's lock, and:
+#
+#   status        the request that was served last, and then the launcher's $Status as JSON
+#   first-start   that request, and when the app first started under it. It outlasts a reboot
+#   failure       why the last launcher gave up
+#   paused        an app that ends is not restarted
 #
 # The launcher puts itself into a job object. The app is every other process in that job, and ends
-# with the launcher.
-param([string]$Verb, [string]$Name)
+# with the launcher. Watch-App decides which of them is the exhibit.
+#
+# Functions act on the app in $Name and $App, which Invoke-ForApp sets to another.
 $ErrorActionPreference = 'Stop'
+$Verb, $Name = [string]$args[0], [string]$args[1]
 
 $CloseSeconds = 5       # from the request to close to the kill
-$HealthySeconds = 15    # an app that has not crashed is healthy at this age
-$StableSeconds = 60     # a shorter run counts as a crash
-$CrashLoop = 3          # crashes in a row
-$WindowSeconds = 30     # behind a stub, from the end of one window to the next
+$HealthySeconds = 15    # before this age, an app is starting, and even exit code 0 is a crash
+$StableSeconds = 60     # the crash of a shorter run doubles the delay
+$HourSeconds = 3600
+$WindowSeconds = 30     # behind a script, from the end of one window to the next
+$FocusSeconds = 60      # for a new window to get the focus, since the desktop may still be loading
+$ServerSeconds = 30     # for a page's server, before the browser starts without it
+$ProbeSeconds = 5       # between later attempts to reach that server
 $MaxDelaySeconds = 60
 $HoldSeconds = 300
 $PatienceSeconds = 120  # for a launcher or an app to come up
 $BootSeconds = 600      # up to this uptime, a sign-in may still be on its way
 $Bystanders = 'crash.?(pad|hand|help|report)|^(WerFault|conhost)$'  # do not keep an app running
+$Shells = 'cmd', 'powershell', 'pwsh', 'wscript', 'cscript'
+$DeliberateCodes = 0, 1, -1  # a script's taskkill gives 1, and its Stop-Process -1
 $SettingsFiles = 'environment.json', 'settings.json'
-$App = [IO.Path]::Combine($PSScriptRoot, $Name)
-$LogFile = [IO.Path]::Combine($App, 'log', "$Name.log")
+$ExitHints = @{
+    C0000005 = 'an access violation'
+    C000007B = 'a DLL is damaged, or for another processor'
+    C0000135 = 'a DLL is missing'
+    C0000139 = 'a DLL has the wrong version'
+}
+$StartHints = @{
+    193 = 'it is not a program for this Windows'
+    225 = 'antivirus software blocks it'
+    740 = 'it asks for administrator rights, which an app does not get; change its manifest or compatibility settings'
+    1260 = 'an AppLocker policy blocks it'
+    4551 = 'Smart App Control or a WDAC policy blocks it; sign it'
+}
+$App = Join-Path $PSScriptRoot $Name
+$LogFile = Join-Path $App "log/$Name.log"
 
 function Get-Clock {
     [long]([Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency)
@@ -97,9 +122,11 @@ function Find-Program([psobject]$Settings) {
 function Import-NativeCode {
     Add-Type -TypeDefinition @'
 using System;
+using System.Collections.Generic;
 using System.ComponentModel;
 using System.IO;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Threading;
 
 namespace Preflight
@@ -107,10 +134,11 @@ namespace Preflight
     public class AppJob
     {
         const int ProcessIdList = 3, ExtendedLimits = 9, FlagsOffset = 16, MaxProcesses = 4096;
-        const int NoCrashDialog = 0x400, KillOnClose = 0x2000;
+        const int NoCrashDialog = 0x400, KillOnClose = 0x2000, FailCriticalErrors = 1;
         static IntPtr job;
 
         [DllImport("kernel32.dll")] static extern IntPtr GetCurrentProcess();
+        [DllImport("kernel32.dll")] static extern int SetErrorMode(int mode);
         [DllImport("kernel32.dll")] static extern IntPtr CreateJobObjectW(IntPtr security, IntPtr name);
         [DllImport("kernel32.dll", SetLastError = true)]
         static extern bool AssignProcessToJobObject(IntPtr job, IntPtr process);
@@ -121,6 +149,9 @@ namespace Preflight
 
         public static void Enter()
         {
+            // The app inherits this. Without it, a program that lacks a DLL waits behind a box
+            // that belongs to Windows, instead of ending.
+            SetErrorMode(FailCriticalErrors);
             // JOBOBJECT_EXTENDED_LIMIT_INFORMATION, of which only the flags are set.
             byte[] limits = new byte[IntPtr.Size == 8 ? 144 : 112];
             BitConverter.GetBytes(NoCrashDialog | KillOnClose).CopyTo(limits, FlagsOffset);
@@ -140,6 +171,203 @@ namespace Preflight
             for (int i = 0; i < ids.Length; i++)
                 ids[i] = BitConverter.ToInt32(list, 8 + i * IntPtr.Size);
             return ids;
+        }
+    }
+
+    // A process of the job. Its handle keeps the exit code available, and the ID from being reused.
+    public class AppProcess
+    {
+        const int QueryAndWait = 0x101000;
+        readonly IntPtr handle;
+        public readonly int Id, ParentId;
+        public readonly long Created;
+        public readonly string Name;
+        public long Area;  // of its largest window so far
+        public int ExitCode;
+
+        [DllImport("kernel32.dll")] static extern IntPtr OpenProcess(int access, bool inherit, int id);
+        [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
+        [DllImport("kernel32.dll")] static extern int WaitForSingleObject(IntPtr handle, int milliseconds);
+        [DllImport("kernel32.dll")] static extern bool GetExitCodeProcess(IntPtr process, out int code);
+        [DllImport("kernel32.dll")]
+        static extern bool GetProcessTimes(IntPtr process, out long created, out long ended, out long kernel, out long user);
+        [DllImport("kernel32.dll", CharSet = CharSet.Unicode)]
+        static extern bool QueryFullProcessImageNameW(IntPtr process, int flags, StringBuilder path, ref int size);
+        [DllImport("ntdll.dll")]
+        static extern int NtQueryInformationProcess(IntPtr process, int kind, [Out] IntPtr[] data, int size, IntPtr used);
+
+        public AppProcess(int id)
+        {
+            Id = id;
+            handle = OpenProcess(QueryAndWait, false, id);
+            long unused;
+            GetProcessTimes(handle, out Created, out unused, out unused, out unused);
+            int size = 1024;
+            StringBuilder path = new StringBuilder(size);
+            bool hasName = QueryFullProcessImageNameW(handle, 0, path, ref size);
+            Name = hasName ? Path.GetFileNameWithoutExtension(path.ToString()) : "";
+            IntPtr[] basics = new IntPtr[6];  // PROCESS_BASIC_INFORMATION
+            NtQueryInformationProcess(handle, 0, basics, basics.Length * IntPtr.Size, IntPtr.Zero);
+            ParentId = (int)basics[5].ToInt64();
+        }
+
+        public bool HasEnded()
+        {
+            if (handle == IntPtr.Zero)
+                return Array.IndexOf(AppJob.GetProcessIds(), Id) < 0;
+            return WaitForSingleObject(handle, 0) == 0 && GetExitCodeProcess(handle, out ExitCode);
+        }
+
+        public void Close() { CloseHandle(handle); }
+    }
+
+    public class AppWindow
+    {
+        const int StyleIndex = -16, Caption = 0xC00000, MinimizeBox = 0x20000, Minimized = 0x20000000;
+        const int StaticKind = 0x1F, Icon = 3, Bitmap = 14, ButtonKind = 0xF, DefaultButton = 1, ReadOnly = 0x800;
+        const int LastStandardButton = 11, MessageBoxText = 0xFFFF, GetText = 0xD, AbortIfHung = 2;
+        public readonly IntPtr Handle;
+        public readonly int ProcessId;
+        public readonly long Area;
+        public readonly bool IsGraphical;
+        readonly string className;
+        readonly int style;
+
+        delegate bool Visitor(IntPtr window, IntPtr unused);
+        [DllImport("user32.dll")] static extern bool EnumWindows(Visitor visit, IntPtr unused);
+        [DllImport("user32.dll")] static extern bool EnumChildWindows(IntPtr parent, Visitor visit, IntPtr unused);
+        [DllImport("user32.dll")] static extern bool IsWindowVisible(IntPtr window);
+        [DllImport("user32.dll")] static extern int GetWindowThreadProcessId(IntPtr window, out int process);
+        [DllImport("user32.dll")] static extern bool GetWindowRect(IntPtr window, [Out] int[] edges);
+        [DllImport("user32.dll")] static extern int GetWindowLongW(IntPtr window, int index);
+        [DllImport("user32.dll")] static extern int GetDlgCtrlID(IntPtr window);
+        [DllImport("user32.dll")] static extern int GetSystemMetrics(int index);
+        [DllImport("user32.dll")] static extern IntPtr GetForegroundWindow();
+        [DllImport("user32.dll")] static extern bool SetForegroundWindow(IntPtr window);
+        [DllImport("user32.dll")] static extern int SendInput(int count, byte[] inputs, int size);
+        [DllImport("user32.dll", CharSet = CharSet.Unicode)]
+        static extern int GetClassNameW(IntPtr window, StringBuilder name, int size);
+        [DllImport("user32.dll", CharSet = CharSet.Unicode)]
+        static extern IntPtr SendMessageTimeoutW(
+            IntPtr window, int message, IntPtr size, StringBuilder text, int flags, int milliseconds, out IntPtr result);
+
+        AppWindow(IntPtr handle)
+        {
+            Handle = handle;
+            GetWindowThreadProcessId(handle, out ProcessId);
+            int[] edges = new int[4];
+            GetWindowRect(handle, edges);
+            Area = (long)(edges[2] - edges[0]) * (edges[3] - edges[1]);
+            StringBuilder name = new StringBuilder(256);
+            GetClassNameW(handle, name, name.Capacity);
+            className = name.ToString().ToLowerInvariant();
+            IsGraphical = Area > 1 && !Is("consolewindowclass", "pseudoconsolewindow", "wineconsoleclass", "sysshadow");
+            style = GetWindowLongW(handle, StyleIndex);
+        }
+
+        static List<AppWindow> ListVisible(IntPtr parent)
+        {
+            List<AppWindow> found = new List<AppWindow>();
+            Visitor collect = delegate(IntPtr handle, IntPtr unused)
+            {
+                if (IsWindowVisible(handle))
+                    found.Add(new AppWindow(handle));
+                return true;
+            };
+            if (parent == IntPtr.Zero)
+                EnumWindows(collect, IntPtr.Zero);
+            else
+                EnumChildWindows(parent, collect, IntPtr.Zero);
+            return found;
+        }
+
+        public static AppWindow[] Of(int[] processIds)
+        {
+            return ListVisible(IntPtr.Zero).FindAll(window => Array.IndexOf(processIds, window.ProcessId) >= 0).ToArray();
+        }
+
+        bool Is(params string[] classes)
+        {
+            return Array.IndexOf(classes, className) >= 0;
+        }
+
+        string ReadText()
+        {
+            IntPtr length;
+            StringBuilder text = new StringBuilder(4096);
+            SendMessageTimeoutW(Handle, GetText, (IntPtr)text.Capacity, text, AbortIfHung, 1000, out length);
+            return text.ToString();
+        }
+
+        public bool IsTaskDialog()
+        {
+            return ListVisible(Handle).Exists(control => control.Is("directuihwnd"));
+        }
+
+        // A message box, a task dialog, or the dialog of PyInstaller, with only an icon, text and
+        // standard buttons. The kind of icon says nothing, since many errors have none.
+        public bool IsErrorBox()
+        {
+            if (!Is("#32770") || (style & MinimizeBox) != 0)
+                return false;
+            bool hasButton = false, isMessage = false;
+            foreach (AppWindow control in ListVisible(Handle))
+            {
+                int id = GetDlgCtrlID(control.Handle), kind = control.style & StaticKind;
+                bool isText = control.Is("edit") && (control.style & ReadOnly) != 0;
+                if (control.Is("button") && (control.style & ButtonKind) <= DefaultButton && id <= LastStandardButton)
+                    hasButton = true;
+                else if (control.Is("static") && kind != Bitmap)
+                    isMessage |= kind == Icon || id == MessageBoxText;
+                else if (control.Is("directuihwnd"))
+                    isMessage = true;
+                else if (control.Area > 0 && !isText && !control.Is("ctrlnotifysink", "syslink", "scrollbar"))
+                    return false;
+            }
+            return hasButton && isMessage;
+        }
+
+        public string ReadMessage()
+        {
+            string message = ReadText() + ":";
+            foreach (AppWindow control in ListVisible(Handle))
+                if (control.Is("edit", "syslink") || control.Is("static") && (control.style & StaticKind) != Icon)
+                    message += " " + control.ReadText();
+            return message;
+        }
+
+        // Return whether its program has the focus. It is not taken from another exhibit that fills
+        // the screen, unless this window does too.
+        public bool TakeFocus(bool onlyFromDesktop)
+        {
+            AppWindow front = new AppWindow(GetForegroundWindow());
+            if (front.ProcessId == ProcessId)
+                return true;
+            long screen = (long)GetSystemMetrics(0) * GetSystemMetrics(1);
+            bool isDesktop = front.Is("", "#32769", "progman", "workerw", "shell_traywnd");
+            bool isExhibit = front.Area >= screen && (front.style & Caption) != Caption;
+            if ((style & Minimized) != 0 || !isDesktop && (onlyFromDesktop || isExhibit && Area < screen))
+                return false;
+            // Windows lets the source of the last input move the focus. This is an empty mouse event.
+            byte[] input = new byte[IntPtr.Size == 8 ? 40 : 28];
+            SendInput(1, input, input.Length);
+            return SetForegroundWindow(Handle);
+        }
+    }
+
+    public class FileType
+    {
+        const int IgnoreUnknown = 0x400, Executable = 2;
+
+        [DllImport("shlwapi.dll", CharSet = CharSet.Unicode)]
+        static extern int AssocQueryStringW(int flags, int kind, string extension, string verb, StringBuilder text, ref int size);
+
+        // Return the program that a double click would start, or null.
+        public static string FindProgram(string extension)
+        {
+            int size = 1024;
+            StringBuilder path = new StringBuilder(size);
+            return AssocQueryStringW(IgnoreUnknown, Executable, extension, null, path, ref size) == 0 ? path.ToString() : null;
         }
     }
 
@@ -177,7 +405,7 @@ namespace Preflight
             }
         }
 
-        public static void Follow(string path, Stream output)
+        public static Thread Follow(string path, Stream output)
         {
             Thread thread = new Thread(delegate()
             {
@@ -189,6 +417,7 @@ namespace Preflight
             });
             thread.IsBackground = true;
             thread.Start();
+            return thread;
         }
 
         static FileStream Open(string path)
@@ -206,9 +435,21 @@ function Write-Log([string]$Text) {
     [Preflight.AppLog]::Append($LogFile, $bytes, $bytes.Length)
 }
 
-function Write-Status([string]$Served, [string]$Phase, [long]$Started, [int]$Crashes) {
-    try { Write-File 'log/status' "$Served $Phase $Started $Crashes" }
+function Write-Status {
+    try { Write-File 'log/status' "$($Status.request) $(ConvertTo-Json -InputObject $Status -Compress)" }
     catch { Write-Log "cannot write the status: $_" }
+}
+
+# The phases are waiting, running, windowless and error-box.
+function Set-Phase([string]$Phase, [string]$Detail) {
+    if ($Status.phase -ne $Phase -or $Status.detail -ne $Detail) {
+        $Status.phase, $Status.detail = $Phase, $Detail
+        Write-Status
+    }
+}
+
+function Test-NewRequest {
+    (Read-File 'request') -ne $Status.request
 }
 
 # Return the launcher's lock, unless another process has it.
@@ -258,12 +499,48 @@ function Format-Argument([string]$Text) {
     '"' + ($Text -replace '(\\*)"', '$1$1\"' -replace '(\\+)\z', '$1$1') + '"'
 }
 
-function Start-Command([psobject]$Settings) {
-    $program = Find-Program $Settings
-    if (-not $program) {
-        throw 'the program was not found'
+function Test-Executable([string]$Path) {
+    $stream = [IO.File]::Open($Path, 'Open', 'Read', 'ReadWrite, Delete')
+    try { $stream.ReadByte() -eq 0x4D -and $stream.ReadByte() -eq 0x5A } finally { $stream.Dispose() }
+}
+
+# Return the program that runs a file, and its first arguments.
+function Resolve-Command([string]$Path) {
+    $type = [IO.Path]::GetExtension($Path)
+    if ($type -in '', '.exe', '.cmd', '.bat' -or (Test-Executable $Path)) {
+        return $Path
     }
-    $line = @(foreach ($argument in $Settings.args) { Format-Argument $argument }) -join ' '
+    if ($type -eq '.ps1') {
+        return (Get-Process -Id $PID).Path, '-NoProfile', '-NonInteractive', '-ExecutionPolicy', 'Bypass', '-File', $Path
+    }
+    $program = [Preflight.FileType]::FindProgram($type)
+    if ($type -eq '.jar') {
+        $folder = if ($env:JAVA_HOME) { "$env:JAVA_HOME/bin" } else { $App }
+        if ($java = Find-Program @{ folder = $folder; command = 'java' }) {
+            return $java, '-jar', $Path
+        }
+        # A Java that was installed after the sign-in is not in our PATH.
+        if ($program -match 'javaw?\.exe$') {
+            return $program, '-jar', $Path
+        }
+        throw 'a .jar file needs Java, which is not in the PATH'
+    }
+    if (-not $program) {
+        throw "no program opens $type files; install one, or make it the command and put the file into args"
+    }
+    $program, $Path
+}
+
+function Start-Command([psobject]$Settings) {
+    $file = Find-Program $Settings
+    if (-not $file) {
+        throw "$($Settings.command) was not found"
+    }
+    $program, $leading = Resolve-Command $file
+    $line = @(
+        foreach ($argument in $leading) { Format-Argument $argument }
+        foreach ($argument in $Settings.args) { Format-Argument $argument }
+    ) -join ' '
     $start = [Diagnostics.ProcessStartInfo]::new($program, $line)
     $folder = if ([IO.Directory]::Exists($Settings.folder)) { $Settings.folder } else { $env:USERPROFILE }
     $start.WorkingDirectory = [IO.Path]::GetFullPath($folder)
@@ -271,74 +548,316 @@ function Start-Command([psobject]$Settings) {
     $start.CreateNoWindow = $true  # hides only a console
     $start.RedirectStandardOutput = $true
     $start.RedirectStandardError = $true
+    $start.EnvironmentVariables['PYTHONUNBUFFERED'] = '1'  # or a crash loses the last lines
     if ($variables = Read-Json 'environment.json') {
         foreach ($variable in $variables.PSObject.Properties) {
             $start.EnvironmentVariables[$variable.Name] = $variable.Value
         }
     }
-    $process = [Diagnostics.Process]::Start($start)
-    [Preflight.AppLog]::Follow($LogFile, $process.StandardOutput.BaseStream)
-    [Preflight.AppLog]::Follow($LogFile, $process.StandardError.BaseStream)
-    $process
+    [Diagnostics.Process]::Start($start)
 }
 
-# Return whether the process ended before a new request came, or with -Briefly, within a moment.
-function Wait-Exit([Diagnostics.Process]$Process, [string]$Label, [string]$Served, [switch]$Briefly) {
-    $null = $Process.Handle  # keeps the exit code available
-    while (-not $Process.WaitForExit(250)) {
-        if ($Briefly -or (Read-File 'request') -ne $Served) {
-            return $false
+function Test-Server([Uri]$Page) {
+    $families = @('InterNetwork'; if ([Net.Sockets.Socket]::OSSupportsIPv6) { 'InterNetworkV6' })
+    if ($Page.HostNameType -ne 'Dns') {
+        $families = @([Net.IPAddress]::Parse($Page.DnsSafeHost).AddressFamily)
+    }
+    foreach ($family in $families) {
+        $client = [Net.Sockets.TcpClient]::new([Net.Sockets.AddressFamily]$family)
+        $attempt = $client.ConnectAsync($Page.DnsSafeHost, $Page.Port)
+        $null = [Threading.Tasks.Task]::WaitAny([Threading.Tasks.Task[]]@($attempt), 2000)
+        $isUp = $attempt.Status -eq 'RanToCompletion'
+        $client.Close()
+        if ($isUp) {
+            return $true
         }
     }
-    Write-Log "$Label ended with exit code $($Process.ExitCode)"
-    $true
+    $false
 }
 
-# Behind a stub, the app is the process with a window. The others are helpers, or still loading.
-function Wait-BehindStub([string]$Served, [long]$Started, [int]$Crashes) {
-    $reported, $windowEnded = 'running', $null
-    if ((Get-Clock) - $Started -ge $StableSeconds) {
-        $windowEnded = Get-Clock  # the command itself was the app
+# Wait for the server of a browser's page, and return the page if that is in vain. The browser then
+# starts anyway, since it may have a proxy or a copy of the page.
+function Wait-Server([string]$Url) {
+    $page = $null
+    $Url = $Url -replace '^(?=localhost|127\.)', 'http://'
+    if ($Url -notmatch '^https?://' -or -not [Uri]::TryCreate($Url, [UriKind]::Absolute, [ref]$page) -or (Test-Server $page)) {
+        return
     }
-    while ((Read-File 'request') -eq $Served -and ($processes = @(Find-AppProcess))) {
-        $shown = @($processes | Where-Object { [long]$_.MainWindowHandle })
-        $phase = if ($shown) { 'running' } else { 'windowless' }
-        if ($phase -ne $reported) {
-            Write-Status $Served $phase $Started $Crashes
-            $reported = $phase
+    Write-Log "waiting for $($page.Authority)"
+    $deadline = (Get-Clock) + $ServerSeconds
+    while (-not (Test-NewRequest) -and -not (Test-Server $page)) {
+        if ((Get-Clock) -ge $deadline) {
+            Write-Log "$($page.Authority) does not answer: starting the browser without it"
+            return $page
         }
-        if ($shown) {
-            Write-Log "$($shown[0].Name) has a window"
-            $null = Wait-Exit $shown[0] $shown[0].Name $Served
-            $windowEnded = Get-Clock
-        }
-        elseif ($windowEnded -and (Get-Clock) - $windowEnded -ge $WindowSeconds) {
-            Write-Log 'only processes without a window are left'
-            return
-        }
-        else {
-            $null = Wait-Exit $processes[0] $processes[0].Name $Served -Briefly
-        }
+        Start-Sleep -Seconds 1
     }
 }
 
-# Start the app, and return when it has ended. A command that exits with 0 may have been a stub.
-function Invoke-App([string]$Served, [long]$Started, [int]$Crashes) {
+function Format-ExitCode([int]$Code) {
+    $hex = $Code.ToString('X8')
+    if ($ExitHints[$hex]) { "exit code 0x${hex}: $($ExitHints[$hex])" }
+    elseif ($Code -lt -65536) { "exit code 0x$hex" }
+    else { "exit code $Code" }
+}
+
+# A task dialog, such as Electron's, draws its text itself.
+function Read-TaskDialog([IntPtr]$Handle) {
     try {
-        $settings = Read-Json 'settings.json'
-        Write-Log "starting $($settings.command)"
-        $process = Start-Command $settings
-        if ((Wait-Exit $process $settings.command $Served) -and $process.ExitCode -eq 0) {
-            Wait-BehindStub $Served $Started $Crashes
+        Add-Type -AssemblyName 'UIAutomationClient', 'UIAutomationTypes'
+        $dialog = ('Windows.Automation.AutomationElement' -as [type])::FromHandle($Handle)
+        foreach ($part in $dialog.FindAll('Descendants', ('Windows.Automation.Condition' -as [type])::TrueCondition)) {
+            if ($part.Current.ControlType.ProgrammaticName -eq 'ControlType.Text') {
+                $part.Current.Name
+            }
         }
     }
     catch {
-        Write-Log "cannot run it: $($_.Exception.GetBaseException().Message)"
+        Write-Log "cannot read the error box: $_"
     }
+}
+
+# Return an error box whose program has no other kind of window.
+function Find-ErrorBox([object[]]$Windows) {
+    $working = @(foreach ($window in $Windows) {
+        if ($window.IsGraphical -and -not $window.IsErrorBox()) {
+            $window.ProcessId
+        }
+    })
+    foreach ($window in $Windows) {
+        if ($window.ProcessId -notin $working -and $window.IsErrorBox()) {
+            return $window
+        }
+    }
+}
+
+function Write-ErrorBox([object]$Box) {
+    if ($Status.phase -eq 'error-box') {
+        return
+    }
+    $text = $Box.ReadMessage()
+    if ($Box.IsTaskDialog()) {
+        $text += " $(Read-TaskDialog $Box.Handle)"
+    }
+    Write-Log "it shows an error box: $text"
+    Set-Phase 'error-box' (($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...')
+}
+
+# Bring the largest window to the front while it is new. Once that has worked, it only takes the focus
+# back from the desktop, so that two apps do not fight for it.
+function Update-Focus([hashtable]$Focus, [object[]]$Windows) {
+    $largest = $null
+    foreach ($window in $Windows) {
+        if ($window.Area -gt [long]$largest.Area -and $window.IsGraphical) {
+            $largest = $window
+        }
+    }
+    if (-not $largest) {
+        return
+    }
+    if (-not $Focus.ContainsKey($largest.Handle)) {
+        $Focus[$largest.Handle] = @{ deadline = (Get-Clock) + $FocusSeconds; isDone = $false }
+    }
+    $attempt = $Focus[$largest.Handle]
+    if ((Get-Clock) -lt $attempt.deadline -and -not (Test-File 'log/paused') -and $largest.TakeFocus($attempt.isDone)) {
+        $attempt.isDone = $true
+    }
+}
+
+# Add the job's new processes to a map by ID. Remove those that have ended, and return them.
+function Update-ProcessMap([hashtable]$Living) {
+    foreach ($process in @($Living.Values)) {
+        if ($process.HasEnded()) {
+            $Living.Remove($process.Id)
+            $process.Close()
+            $process
+        }
+    }
+    foreach ($id in [Preflight.AppJob]::GetProcessIds()) {
+        if ($id -ne $PID -and -not $Living.ContainsKey($id)) {
+            $process = [Preflight.AppProcess]::new($id)
+            if ($process.Name -match $Bystanders -or $process.HasEnded()) { $process.Close() }
+            else { $Living[$id] = $process }
+        }
+    }
+}
+
+# Note the largest window of each process, and return those that show their first.
+function Update-WindowArea([hashtable]$Living, [object[]]$Windows) {
+    foreach ($window in $Windows) {
+        $owner = $Living[$window.ProcessId]
+        if ($window.IsGraphical -and $window.Area -gt $owner.Area) {
+            if (-not $owner.Area) { $owner }
+            $owner.Area = $window.Area
+        }
+    }
+}
+
+# Return whether a process that has ended was the exhibit, judging by those that live on.
+function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
+    $isClean = $Ended.ExitCode -eq 0
+    $isEarly = (Get-Clock) - $Status.started -lt $StableSeconds
+    if (-not $Ended.Area -and ($Ended -ne $Command -or $isEarly)) {
+        return $false  # a helper, or a stub
+    }
+    if ($Living[$Ended.ParentId].Area -or $Living[$Command.Id].Area) {
+        return $false  # the exhibit opened it, as a menu opens a game
+    }
+    if ($isClean -and $Living[$Command.Id] -and $Command.Name -notin $Shells) {
+        return $false  # a server opened it
+    }
+    foreach ($other in $Living.Values) {
+        $isNext = $other.Area -and $other.Created -gt $Ended.Created
+        if ($isNext -and $other.Area -ge $Ended.Area -and $Ended.ExitCode -in $DeliberateCodes) {
+            return $false  # the script has replaced it
+        }
+        if ($isClean -and ($other.Area -gt $Ended.Area -or ($isNext -and $isEarly))) {
+            return $false  # a helper that was closed, or a splash screen
+        }
+    }
+    $true
+}
+
+# Return the exit code and the time of the exhibit's end, or nothing if it is to be closed.
+# After a deliberate end, a script has some time to open its next window.
+function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
+    $focus = @{}
+    $end, $lastCode, $probeDue = $null, 0, 0
+    while (-not (Test-NewRequest)) {
+        foreach ($process in @(Update-ProcessMap $Living)) {
+            $lastCode = $process.ExitCode
+            if ($process -eq $Command -or $process.Area -or -not $Living.Count) {
+                Write-Log "$($process.Name) ended with $(Format-ExitCode $lastCode)".TrimStart()
+            }
+            if ($process -eq $Command -and $lastCode) {
+                return @{ code = $lastCode; time = Get-Clock }
+            }
+            if (-not $end.code -and (Test-Exhibit $process $Living $Command)) {
+                $end = @{ code = $lastCode; time = Get-Clock }
+            }
+        }
+        if (-not $Living.Count -and -not (Find-AppProcess)) {
+            if ($end) { return $end }
+            return @{ code = $lastCode; time = Get-Clock }
+        }
+        if ($end -and ($end.code -notin $DeliberateCodes -or (Test-File 'log/paused'))) {
+            return $end
+        }
+        if ($end -and (Get-Clock) - $end.time -ge $WindowSeconds) {
+            Write-Log 'only a script or helpers are left'
+            return $end
+        }
+        if ($MissingPage -and (Get-Clock) -ge $probeDue -and -not (Test-File 'log/paused')) {
+            if (Test-Server $MissingPage) {
+                Write-Log "$($MissingPage.Authority) answers now: starting the browser again"
+                return
+            }
+            $probeDue = (Get-Clock) + $ProbeSeconds
+        }
+
+        $windows = [Preflight.AppWindow]::Of([int[]]@($Living.Keys))
+        foreach ($process in Update-WindowArea $Living $windows) {
+            Write-Log "$($process.Name) has a window"
+            $end = $null
+        }
+        Update-Focus $focus $windows
+        $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
+        if ($box = Find-ErrorBox $windows) { Write-ErrorBox $box }
+        elseif ($isUp -and -not $end) { Set-Phase 'running' }
+        else { Set-Phase 'windowless' }
+        Start-Sleep -Milliseconds 250
+    }
+}
+
+# Run the app once. If that ends in a crash, return its cause.
+function Invoke-App {
+    $living = @{}
+    $readers = @()
+    try {
+        $settings = Read-Json 'settings.json'
+        $missingPage = Wait-Server $settings.page
+        if (Test-NewRequest) {
+            return
+        }
+        $Status.started = Get-Clock
+        Set-Phase 'running'
+        Write-Log "starting $($settings.command)"
+        $process = Start-Command $settings
+        $living[$process.Id] = [Preflight.AppProcess]::new($process.Id)
+        $readers += [Preflight.AppLog]::Follow($LogFile, $process.StandardOutput.BaseStream)
+        $readers += [Preflight.AppLog]::Follow($LogFile, $process.StandardError.BaseStream)
+        $end = Watch-App $living[$process.Id] $living $missingPage
+        if ($end -and ($end.code -or $end.time - $Status.started -lt $HealthySeconds)) {
+            Format-ExitCode $end.code
+        }
+    }
+    catch {
+        $failure = $_.Exception.GetBaseException()
+        $hint = $StartHints[[int]$failure.NativeErrorCode]
+        $cause = "cannot start: $(if ($hint) { $hint } else { $failure.Message })"
+        Write-Log $cause
+        $cause
+    }
+    Set-Phase 'waiting'
     Stop-AppProcess
+    $living.Values | ForEach-Object { $_.Close() }
+    $readers | ForEach-Object { $null = $_.Join(1000) }
+}
+
+# Return when the app first started since the last deploy or requested restart, which may be now.
+function Get-FirstStart {
+    if ((Read-File 'log/first-start') -match '^(\S*) (\d+)$' -and $Matches[1] -eq $Status.request) {
+        return [long]$Matches[2]
+    }
+    $now = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds()
+    try { Write-File 'log/first-start' "$($Status.request) $now" }
+    catch { Write-Log "cannot note the first start: $_" }
+    $now
+}
+
+function Add-Crash([string]$Cause, [long]$FirstStart) {
+    $now = Get-Clock
+    $isFirstHour = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds() - $FirstStart -lt $HourSeconds
+    if ($isFirstHour -or ($Status.crashes -and $now - $Status.crashed -lt $HourSeconds)) {
+        $Status.unhealthyUntil = $now + $HourSeconds
+    }
+    $Status.crashes += 1
+    $Status.crashed, $Status.cause = $now, $Cause
+    Write-Status
+}
+
+# Keep the app running until the next request, which begins the count of crashes anew.
+function Invoke-Request {
+    $Status = @{ request = Read-File 'request'; started = Get-Clock; crashes = 0; unhealthyUntil = 0 }
+    Set-Phase 'waiting'
+    $delay, $due = 1, (Get-Clock)
+    while ((Test-File 'settings.json') -and -not (Test-NewRequest)) {
+        if ((Get-Obstacle) -or (Get-Clock) -lt $due) {
+            Start-Sleep -Milliseconds 250
+            continue
+        }
+        $firstStart = Get-FirstStart
+        $cause = Invoke-App
+        if ((Get-Obstacle) -or (Test-NewRequest)) {
+            Write-Log 'closed on request'
+            continue
+        }
+        if ($cause) {
+            Add-Crash $cause $firstStart
+        }
+        if (-not $cause -or (Get-Clock) - $Status.started -ge $StableSeconds) {
+            $delay = 1
+        }
+        Write-Log "next start in $delay s"
+        $due = (Get-Clock) + $delay
+        $delay = [Math]::Min(2 * $delay, $MaxDelaySeconds)
+    }
 }
 
 function Invoke-Launcher {
+    if ($ExecutionContext.SessionState.LanguageMode -ne 'FullLanguage') {
+        throw 'an AppLocker or WDAC policy restricts PowerShell for the account'
+    }
     # Test-Launcher holds the lock for a moment.
     for ($attempt = 1; -not ($lock = Open-Lock); $attempt++) {
         if ($attempt -eq 10) {
@@ -346,42 +865,36 @@ function Invoke-Launcher {
         }
         Start-Sleep -Milliseconds 130
     }
-    [IO.File]::Delete("$App/log/status")
-    [IO.File]::Delete("$App/log/paused")
+    foreach ($file in 'status', 'paused', 'failure') {
+        [IO.File]::Delete("$App/log/$file")
+    }
     Import-NativeCode
     [Preflight.AppJob]::Enter()
-    $served = 'nothing yet'
     while (Test-File 'settings.json') {
-        $request = Read-File 'request'
-        if ($request -ne $served) {
-            $served, $crashes, $delay, $due = $request, 0, 1, 0
-            Write-Status $served 'waiting' 0 $crashes
-        }
-        $started = Get-Clock
-        if ((Get-Obstacle) -or $started -lt $due) {
-            Start-Sleep -Milliseconds 250
-            continue
-        }
-        Write-Status $served 'running' $started $crashes
-        Invoke-App $served $started $crashes
-        if (Get-Obstacle) {
-            Write-Log 'closed on request'
-        }
-        else {
-            $crashes++
-            if ((Get-Clock) - $started -ge $StableSeconds) {
-                $crashes, $delay = 0, 1
-            }
-            Write-Log "next start in $delay s"
-            $due = (Get-Clock) + $delay
-            $delay = [Math]::Min(2 * $delay, $MaxDelaySeconds)
-        }
-        Write-Status $served 'waiting' 0 $crashes
+        Invoke-Request
     }
     $lock.Dispose()
 }
 
+# Nobody sees the launcher's own output. This uses only what a restricted PowerShell allows.
+function Write-Failure([string]$Text) {
+    Set-Content -LiteralPath "$App/log/failure" -Value $Text -Encoding UTF8
+    $time = (Get-Date -Format 's') -replace 'T', ' '
+    Add-Content -LiteralPath $LogFile -Value "$time preflight: the launcher failed: $Text" -Encoding UTF8
+}
+
 # --- Control, by an administrator
+
+function Get-AppName {
+    [IO.Directory]::GetDirectories($PSScriptRoot) | ForEach-Object { [IO.Path]::GetFileName($_) } | Sort-Object
+}
+
+function Invoke-ForApp([string[]]$Names, [scriptblock]$Action) {
+    foreach ($Name in $Names) {
+        $App = Join-Path $PSScriptRoot $Name
+        & $Action
+    }
+}
 
 function Test-Launcher {
     $lock = Open-Lock
@@ -415,13 +928,62 @@ function Test-LauncherMissing {
     -not (Test-Launcher) -and (Test-SignedIn)
 }
 
-function Start-Launcher {
+# Return why there is no launcher, although the account is signed in.
+function Get-LauncherProblem {
+    if ($failure = (Read-File 'log/failure').Trim()) {
+        return "its launcher failed: $failure"
+    }
+    $task = "the scheduled task \Preflight\$Name"
+    if (Get-Command -Name 'Get-ScheduledTaskInfo' -ErrorAction Ignore) {
+        if ($info = Get-ScheduledTaskInfo -TaskPath '\Preflight\' -TaskName $Name -ErrorAction SilentlyContinue) {
+            $task += ' (last result 0x{0:X})' -f $info.LastTaskResult
+        }
+    }
+    "its account is signed in, but $task has started no launcher: check that the task is enabled, " +
+        'and that no antivirus software or policy blocks conhost.exe or powershell.exe'
+}
+
+function Start-Task {
     $ErrorActionPreference = 'Continue'
     $output = & schtasks.exe '/Run' '/TN' "\Preflight\$Name" 2>&1
     if ($LASTEXITCODE) {
         throw "cannot start the launcher of ${Name}: $output"
     }
-    Wait-Until { Test-Launcher } "the launcher of $Name did not start"
+}
+
+function Start-Launcher {
+    [IO.File]::Delete("$App/log/failure")
+    $deadline, $due = ((Get-Clock) + $PatienceSeconds), 0
+    while (-not ((Test-Launcher) -and (Test-File 'log/status'))) {
+        if ((Read-File 'log/failure') -or (Get-Clock) -gt $deadline) {
+            throw "$Name is not running: $(Get-LauncherProblem)"
+        }
+        if ((Get-Clock) -ge $due) {  # Windows ignores a start while the task is still ending
+            Start-Task
+            $due = (Get-Clock) + 5
+        }
+        Start-Sleep -Milliseconds 100
+    }
+}
+
+# The launcher of release 0.5.0 writes four words as its status.
+function Test-OldLauncher {
+    (Read-File 'log/status') -match '^\S* \w+ \d+ \d+$'
+}
+
+# It ends when it finds no settings. Return whether it was running.
+function Stop-OldLauncher {
+    $isRunning = Test-Launcher
+    if ($isRunning) {
+        $settings = Read-File 'settings.json'
+        [IO.File]::Delete("$App/settings.json")
+        try { Wait-Until { -not (Test-Launcher) } "the launcher of $Name does not end" }
+        finally { Write-File 'settings.json' $settings }
+    }
+    if (Test-OldLauncher) {
+        [IO.File]::Delete("$App/log/status")
+    }
+    $isRunning
 }
 
 # Write the file that keeps the app closed, and wait until the launcher has closed it.
@@ -443,16 +1005,20 @@ function Test-Program {
 
 function Open-App([bool]$WithNewSettings) {
     Close-App 'held'  # an earlier hold may have expired
+    $needsLauncher = (Test-OldLauncher) -and (Stop-OldLauncher)
     if ($WithNewSettings) {
         foreach ($file in Get-NewSettingsFile) {
             Write-File $file (Read-File "next/$file")
         }
     }
     [IO.File]::Delete("$App/held")
+    if ($needsLauncher) {
+        Start-Launcher
+    }
 }
 
 function Test-RestartDue {
-    (Test-File 'stopped') -or (Test-File 'held') -or (Get-NewSettingsFile)
+    (Test-File 'stopped') -or (Test-File 'held') -or (Get-NewSettingsFile) -or (Test-OldLauncher)
 }
 
 function Get-Description {
@@ -500,8 +1066,7 @@ function Find-Twin {
     if ((Test-File 'settings.json') -or -not ($ours = Get-Fingerprint 'next')) {
         return
     }
-    foreach ($folder in [IO.Directory]::GetDirectories($PSScriptRoot)) {
-        $other = [IO.Path]::GetFileName($folder)
+    foreach ($other in Get-AppName) {
         if ($ours.Equals((Get-Fingerprint "../$other"))) {
             return $other
         }
@@ -576,41 +1141,177 @@ function Remove-App {
     "removed $Name"
 }
 
+# --- A swap of files
+
+function Format-Path([string]$Path) {
+    $text = [Environment]::ExpandEnvironmentVariables($Path) -replace '[\\/]+', '/' -replace '/\.(?=/)'
+    while ($text -match '/[^/]+/\.\.(?=/|$)') {
+        $text = $text.Replace($Matches[0], '')
+    }
+    $text.TrimEnd('/')
+}
+
+# Return the other apps whose folder, command, arguments or page lie in this app's folder.
+function Find-Dependent {
+    $own = Read-Json $(if (Test-File 'next/settings.json') { 'next/settings.json' } else { 'settings.json' })
+    if (-not $own.folder) {
+        return
+    }
+    $inFolder = [regex]::Escape((Format-Path $own.folder)) + '([/";]|$)'
+    Invoke-ForApp @(@(Get-AppName) -ne $Name) {
+        $settings = Read-Json 'settings.json'
+        foreach ($word in @('', $settings.command, [Uri]::UnescapeDataString("$($settings.page)")) + $settings.args) {
+            if ((Format-Path "$($settings.folder)/$word") -match $inFolder) {
+                return $Name
+            }
+        }
+    }
+}
+
+function Start-Swap {
+    $apps = @(Find-Dependent) + $Name
+    Invoke-ForApp $apps { if (-not (Test-File 'stopped')) { Assert-NotPaused } }
+    Invoke-ForApp $apps { Close-App 'held' }
+}
+
+function Complete-Swap([bool]$HasSucceeded) {
+    try {
+        if ($HasSucceeded -or (Test-File 'held')) {
+            Open-App ($HasSucceeded -and (Test-Program) -and -not (Find-Twin))
+        }
+    }
+    finally {
+        Invoke-ForApp @(Find-Dependent) { if (Test-File 'held') { Open-App $false } }
+    }
+}
+
+# --- Health and status
+
+function Format-Duration([long]$Seconds) {
+    if ($Seconds -lt 120) { "$Seconds s" }
+    elseif ($Seconds -lt 7200) { "$([Math]::Floor($Seconds / 60)) min" }
+    elseif ($Seconds -lt 172800) { "$([Math]::Floor($Seconds / 3600)) h" }
+    else { "$([Math]::Floor($Seconds / 86400)) d" }
+}
+
+# Return the launcher's $Status. The file is empty for a moment while it is written.
+function Read-Status {
+    foreach ($attempt in 1, 2, 3) {
+        $text = Read-File 'log/status'
+        if ($text -match '^\S* (\{.*\})$') {
+            return ConvertFrom-Json -InputObject $Matches[1]
+        }
+        if ($text -match '^\S* (\w+) (\d+) (\d+)$') {  # release 0.5.0 counts only short runs in a row
+            $isStable = $Matches[1] -eq 'running' -and (Get-Clock) - $Matches[2] -ge $StableSeconds
+            $phase = if ($isStable -or $Matches[3] -eq '0') { $Matches[1] } else { 'waiting' }
+            return @{ phase = $phase; started = [long]$Matches[2] }
+        }
+        Start-Sleep -Milliseconds 50
+    }
+}
+
+# Return the app's row of "status", and under "problem" what keeps it from being healthy.
+function Get-Report {
+    $hasLauncher = Test-Launcher
+    $status = if ($hasLauncher) { Read-Status } else { $null }
+    $now = Get-Clock
+    $uptime = if ($status.phase -in 'running', 'windowless', 'error-box') { $now - $status.started } else { $null }
+    $crashAge = if ($status.crashes) { $now - $status.crashed } else { $null }
+    $lastCrash = "$(Format-Duration $crashAge) ago ($($status.cause))"
+    $hasCrashed = $now -lt [long]$status.unhealthyUntil
+    $state, $problem = $(
+        if (Test-File 'stopped') { 'stopped' }
+        elseif (-not $hasLauncher) { 'not-running' }
+        elseif (Test-File 'log/paused') { 'paused' }
+        elseif (Test-Held) { 'updating' }
+        elseif ($status.phase -eq 'error-box') { 'unhealthy', "shows an error box: `"$($status.detail)`"" }
+        elseif ($hasCrashed -and $status.phase -eq 'waiting' -and $status.cause -like 'cannot start*') { 'unhealthy', $status.cause }
+        elseif ($hasCrashed -and $status.crashes -eq 1) { 'unhealthy', "has crashed in its first hour, $lastCrash" }
+        elseif ($hasCrashed) { 'unhealthy', "has crashed $($status.crashes) times, last $lastCrash" }
+        elseif ($status.phase -eq 'windowless') { 'starting', 'has no window, and its command has ended' }
+        elseif ([long]$uptime -lt $HealthySeconds) { 'starting', 'does not stay up' }
+        else { 'healthy' }
+    )
+    $build = (Read-File 'build').Trim()
+    if (-not $build) {
+        $build = $null
+    }
+    [ordered]@{
+        name = $Name
+        state = $state
+        build = $build
+        uptime_s = $uptime
+        crashes = [int]$status.crashes
+        last_crash_s_ago = $crashAge
+        last_crash_cause = $status.cause
+        problem = $problem
+    }
+}
+
 function Exit-Unhealthy([string]$Problem) {
     $tail = ((Read-File "log/$Name.log").TrimEnd().Split("`n") | Select-Object -Last 10) -join "`n"
     $tail.Substring([Math]::Max(0, $tail.Length - 2000))
     throw "$Name ${Problem}: see $LogFile"
 }
 
+function Exit-NotRunning {
+    try { $isSignedIn = Test-SignedIn } catch { $isSignedIn = $false }  # only an administrator may ask
+    if ($isSignedIn -or (Test-File 'log/failure')) {
+        throw "$Name is not running: $(Get-LauncherProblem)"
+    }
+    throw "$Name is not running: sign its account in, or run 'preflight-app start $Name'"
+}
+
 function Test-Health {
     $deadline = (Get-Clock) + $PatienceSeconds
     while (-not ($obstacle = Get-Obstacle)) {
-        $now = Get-Clock
-        $served, $phase, $since, $crashes = (Read-File 'log/status').Split(' ')
-        if (-not (Test-Launcher)) {
-            if ($now -ge $BootSeconds -or $now -ge $deadline) {
-                throw "$Name is not running: sign its account in, or run 'preflight-app start $Name'"
-            }
+        $report, $isLate = (Get-Report), ((Get-Clock) -ge $deadline)
+        if ($report.state -eq 'healthy') {
+            return "$Name has been running for $($report.uptime_s) s"
         }
-        elseif ($phase -eq 'running') {
-            $needed = if ($crashes -eq '0') { $HealthySeconds } else { $StableSeconds }
-            if ($now - $since -ge $needed) {
-                return "$Name has been running for $($now - $since) s"
-            }
+        if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) {
+            Exit-NotRunning
         }
-        elseif ($phase -eq 'windowless' -and $now -ge $deadline) {
-            Exit-Unhealthy 'has no window, and its command has ended'
-        }
-        elseif ($phase -eq 'waiting' -and [int]$crashes -ge $CrashLoop) {
-            Exit-Unhealthy "has crashed $crashes times in a row"
-        }
-        if ($now -ge $deadline) {
-            Exit-Unhealthy 'does not stay up'
+        if ($report.state -eq 'unhealthy' -or $isLate) {
+            Exit-Unhealthy $report.problem
         }
         Start-Sleep -Seconds 1
     }
     throw "$Name is $obstacle"
 }
+
+function Format-StatusTable([object[]]$Reports) {
+    $rows = @(, @('APP', 'STATE', 'UPTIME', 'CRASHES', 'BUILD'))
+    foreach ($report in $Reports) {
+        $uptime = if ($null -ne $report.uptime_s) { Format-Duration $report.uptime_s } else { '-' }
+        $last = if ($report.crashes) { ", last $(Format-Duration $report.last_crash_s_ago) ago" } else { '' }
+        $build = if ($report.build) { $report.build } else { '-' }
+        $rows += , @($report.name, $report.state, $uptime, "$($report.crashes)$last", $build)
+    }
+    $format = ''
+    foreach ($column in 0, 1, 2, 3) {
+        $width = ($rows | ForEach-Object { $_[$column].Length } | Measure-Object -Maximum).Maximum
+        $format += "{$column,-$width}  "
+    }
+    $rows | ForEach-Object { "$format{4}" -f $_ }
+}
+
+# The settings of another account's app cannot be seen.
+function Format-Status([bool]$AsJson) {
+    $reports = @(Invoke-ForApp @(Get-AppName) {
+        if ((Test-File 'settings.json') -or (Test-File 'next/settings.json')) { Get-Report }
+    })
+    $reports | ForEach-Object { $_.Remove('problem') }
+    if ($AsJson) {
+        $json = @($reports | ForEach-Object { ConvertTo-Json -InputObject $_ -Compress }) -join ','
+        $escape = { '\u{0:x4}' -f [int]$args[0].Value[0] }  # whatever the code page
+        [regex]::Replace("[$json]", '[^ -~]', $escape)
+    }
+    elseif ($reports) { Format-StatusTable $reports }
+    else { 'this machine has no apps' }
+}
+
+# --- The command line
 
 function Set-Pause([bool]$Paused) {
     if ($Name) {
@@ -627,13 +1328,17 @@ function Set-Pause([bool]$Paused) {
     }
 }
 
-$usage = 'usage: preflight-app start|stop|restart|health NAME, or preflight-app pause|resume'
+$usage = 'usage: preflight-app start|stop|restart|health NAME, preflight-app status [--json], or preflight-app pause|resume'
 try {
-    if (-not $Name -and $Verb -notin 'pause', 'resume') {
+    if ($Verb -eq 'status' -and $Name -in '', '--json', '-json') {
+        Format-Status ([bool]$Name) | ForEach-Object { [Console]::Out.WriteLine($_) }  # never wrapped
+        exit 0
+    }
+    if ($Verb -eq 'status' -or (-not $Name -and $Verb -notin 'pause', 'resume')) {
         throw $usage
     }
-    if ($Name -match '[^\w-]' -or -not [IO.Directory]::Exists($App)) {
-        $names = [IO.Directory]::GetDirectories($PSScriptRoot) | ForEach-Object { [IO.Path]::GetFileName($_) }
+    if ($Name -match '[^\w-]' -or -not (Test-Path -LiteralPath $App -PathType Container)) {
+        $names = Get-AppName
         throw "there is no app '$Name'; this machine has: $(if ($names) { $names } else { 'none' })"
     }
     switch ($Verb) {
@@ -647,10 +1352,10 @@ try {
         'pause' { Set-Pause $true; "an app that you close stays closed until the next sign-in, or 'preflight-app resume'" }
         'resume' { Set-Pause $false }
         'is-started' { if (Test-Started) { Get-Description } else { exit 1 } }
-        'hold' { if (-not (Test-File 'stopped')) { Assert-NotPaused }; Close-App 'held' }
-        'release' { if (Test-File 'held') { Open-App $false } }  # after a failed swap
-        'renew' { Open-App ((Test-Program) -and -not (Find-Twin)) }
-        'run' { Invoke-Launcher }
+        'hold' { Start-Swap }
+        'release' { Complete-Swap $false }
+        'renew' { Complete-Swap $true }
+        'run' { try { Invoke-Launcher } catch { Write-Failure "$_"; throw } }
         default { throw $usage }
     }
 }
