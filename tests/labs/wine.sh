@@ -4,6 +4,7 @@
 #   powershell/     PowerShell 7 for Windows
 #   wheels/         Windows wheels of the project's dependencies, at the pinned versions
 #   site-packages/  those wheels, installed
+#   pyinstaller/    PyInstaller for Windows, to build an app with
 #   prefix/         an initialised Wine prefix, which tests clone
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -56,6 +57,12 @@ if [ ! -e "$prng" ]; then
     command -v ld >/dev/null || apt-get -o DPkg::Lock::Timeout=300 install -y -qq binutils
     printf 'EXPORTS\nProcessPrng = advapi32.SystemFunction036\n' >prng.def
     ld -m i386pep --shared -e 0 -o "$prng" prng.def
+fi
+
+if [ ! -d pyinstaller ]; then
+    rm -rf pyinstaller.new
+    uv pip install -q --python-platform windows --python-version 3.12 --target pyinstaller.new 'pyinstaller==6.*'
+    mv pyinstaller.new pyinstaller
 fi
 
 requirements=$(cd "$root" && uv pip compile -q --no-header --no-annotate \
