@@ -3,8 +3,18 @@
 from __future__ import annotations
 
 import re
+from typing import Protocol, runtime_checkable
 
 from preflight.interfaces.target import Become
+
+
+@runtime_checkable
+class ShareTarget(Protocol):
+    """A target that connects to ``become.share`` when an operation first needs it."""
+
+    async def disconnect_shares(self) -> None:
+        """End those connections. A failure to do so is not raised."""
+        ...
 
 
 def share_error(become: Become) -> str:

@@ -15,18 +15,19 @@ SHARE, PASSWORD = r"\\nas\builds", "grün-$x-7"
 ACCOUNTS = {SHARE: {"user": r"nas\builds", "password": PASSWORD}}
 
 
-def test_check_apply_and_retry_each_log_in(server, tmp_path):
+def test_check_apply_and_retry_each_log_in_for_the_task_alone(server, tmp_path):
     machine, site = server.machine, Site(tmp_path)
     machine.write("C:/Server/player/a.exe", b"build")
     copy = {"sync": {"remote_src": "C:/Share/player", "dest": "C:/Exhibit"}}
     write_project(tmp_path, server)
-    site.playbook(copy | yaml.safe_load(SHARE_LOGIN), vars={"nas_password": PASSWORD})
+    probe = {"check_script": "[IO.Directory]::Exists('C:/Share')", "script": "throw 'connected'"}
+    copy |= yaml.safe_load(SHARE_LOGIN)
+    site.playbook(copy, {"powershell": probe}, vars={"nas_password": PASSWORD})
 
     assert "the server has no share of this name" in site.apply(code=1)
     machine["shares"] = ACCOUNTS
     assert PASSWORD not in site.run("retry", "--verbose")
     assert machine.path("C:/Exhibit/a.exe").read_bytes() == b"build"
-    machine.path("C:/Share").unlink()
     assert "would change" not in site.run("check", "site.yml")
     assert len(machine["share_logins"]["attempts"]) == 3
 
@@ -45,6 +46,7 @@ async def test_logs_in_once_per_agent_and_tries_a_wrong_password_once(server):
         with pytest.raises(TargetError, match="outcome is unknown"):
             await target.call(script("end", "Stop-Process -Id $PID"), {})
         await target.call(ECHO, {}, become=right)
+    assert not server.machine.path("C:/Share").is_symlink()
     first, second, third = server.machine["share_logins"]["attempts"]
     assert first == second != third
 

@@ -31,6 +31,7 @@ from preflight.interfaces.module import (
     TaskContext,
     VerificationError,
 )
+from preflight.interfaces.shares import ShareTarget
 from preflight.interfaces.target import Become
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
@@ -140,6 +141,9 @@ class TaskRun:
         finally:
             if timer is not None:
                 timer.cancel()
+            target = self._context.target
+            if "share" in (self._spec.become or ()) and isinstance(target, ShareTarget):
+                await target.disconnect_shares()
 
     def prepare_check(self, cancel_scope: CancelScope) -> PreparedCheck | None:
         """Prepare the check for prefetching, or return ``None`` if the task will be skipped.

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from preflight.errors import Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
+from preflight.interfaces.shares import ShareTarget
 from preflight.interfaces.target import (
     Account,
     Become,
@@ -128,6 +129,11 @@ class SshTarget:
             message = f"{self.name} can't run Windows modules: it is not a Windows target"
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
         return await session.call(script, params, on_line=on_line, on_kill=on_kill, become=become)
+
+    async def disconnect_shares(self) -> None:
+        """Disconnect the shares of a Windows target."""
+        if isinstance(self._session, ShareTarget):
+            await self._session.disconnect_shares()
 
     @property
     def supports_folders(self) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from types import TracebackType
 from typing import TypeVar
 
@@ -35,7 +35,7 @@ from preflight.targets.windows.files import get, put, put_parts
 from preflight.targets.windows.frames import chunks
 from preflight.targets.windows.link import OpenLink
 from preflight.targets.windows.session import CLOSE_S, NotDeliveredError, Session
-from preflight.targets.windows.shares import connect_share
+from preflight.targets.windows.shares import connect_share, disconnect_share
 
 T = TypeVar("T")
 
@@ -75,8 +75,19 @@ class WindowsTarget:
     async def __aexit__(
         self, kind: type[BaseException] | None, exc: BaseException | None, tb: TracebackType | None
     ) -> None:
-        sessions, self._sessions = self._agents(), {}
-        await run_shielded(_close_all(sessions), within_s=CLOSE_S * (len(sessions) + 1))
+        try:
+            await self.disconnect_shares()
+        finally:
+            sessions, self._sessions = self._agents(), {}
+            await run_shielded(_close_all(sessions), within_s=CLOSE_S * (len(sessions) + 1))
+
+    async def disconnect_shares(self) -> None:
+        """Disconnect the shares that ``become`` has connected, even during a cancel."""
+        for become in [become for become in self._sessions if become and become.share]:
+            session = self._sessions.pop(become)
+            if session.lost is None:
+                with suppress(TimeoutError):
+                    await run_shielded(disconnect_share(session, become), within_s=CLOSE_S)
 
     async def facts(self) -> dict[str, object]:
         """Return the facts, which are gathered once."""

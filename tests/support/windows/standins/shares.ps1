@@ -12,6 +12,10 @@ class StandInNetwork {
         }
         & ln -sfn Server "$env:STANDIN_MACHINE/C/Share"
     }
+
+    [void] RemoveNetworkDrive([string]$Share, [bool]$Force, [bool]$Persist) {
+        if ((Get-StandInState shares)[$Share]) { & rm "$env:STANDIN_MACHINE/C/Share" }
+    }
 }
 
 $StandInObjects['WScript.Network'] = { [StandInNetwork]::new() }
