@@ -58,8 +58,13 @@ class Cursor:
 
     @property
     def column(self) -> int:
-        """The selected task's current column, or -1 for the target itself."""
-        return self._store.grid.find_column(self._task)
+        """The selected task's current column, or -1 for the target itself.
+
+        In a folded built-in action, it is the step that gives the action its state on this target.
+        """
+        column, outline = self._store.grid.find_column(self._task), self._store.outline
+        action = outline.folded_builtin_at(column)
+        return outline.column_in(self.row, action.columns) if action else column
 
     @column.setter
     def column(self, column: int) -> None:

@@ -39,6 +39,7 @@ from preflight_tui.console.screens.waves import WavesScreen
 from preflight_tui.console.screens.wire import WireScreen
 from preflight_tui.console.trail import Place, Trail
 from preflight_tui.views import diagnostics
+from preflight_tui.views.action_detail import changing_steps
 from preflight_tui.views.clock import EngineClock, parse_timestamp, time_of_day
 from preflight_tui.views.detail import ORDERS, Order, cell_title, task_diff
 from preflight_tui.views.header import window_title
@@ -388,7 +389,7 @@ class RunConsole(BaseApp, Console):
 
     def action_task(self, direction: int) -> None:
         """Move to the next or previous task."""
-        self.move_cursor(self.cursor[0], self.cursor[1] + direction)
+        self.move_cursor(self.cursor[0], self.store.outline.neighbour(*self.cursor, direction))
 
     def action_fold(self) -> None:
         """Fold the action under the cursor, or all actions if there is none."""
@@ -459,10 +460,16 @@ class RunConsole(BaseApp, Console):
         """Show the selected task's diff."""
         row, column = self.subject
         grid = self.store.grid
-        if grid.has_cell(row, column):
-            reader = self.bridge.reader((grid.rows[row].target, grid.columns[column].key))
-            lines = task_diff(self.store, row, column, reader.changed_items())
-            self.push_screen(TextDialog(cell_title(self.store, row, column), lines))
+        if not grid.has_cell(row, column):
+            return
+        action = self.store.outline.folded_builtin_at(column)
+        steps = changing_steps(self.store, row, action) if action else []
+        lines: list[Parts] = []
+        for step in steps or [column]:
+            reader = self.bridge.reader((grid.rows[row].target, grid.columns[step].key))
+            lines += [[(grid.name_on(row, step), "title")]] if steps else []
+            lines += task_diff(self.store, row, step, reader.changed_items())
+        self.push_screen(TextDialog(cell_title(self.store, row, column), lines))
 
     def action_params(self) -> None:
         """Show the selected task's params and source location."""

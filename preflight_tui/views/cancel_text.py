@@ -52,7 +52,7 @@ def confirmation_lines(store: Store, path: str) -> list[Parts]:
     state = grid.state(row, column)
     appearance = APPEARANCES[state]
     subject: Parts = [
-        (f"{column + 1:02} {grid.name_on(row, column)}", "bold"),
+        (store.outline.title(row, column), "bold"),
         (" on ", ""),
         (target.name, "bold"),
     ]

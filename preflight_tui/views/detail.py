@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Literal, get_args
 
+from preflight.errors import Reason
 from preflight.events import ItemFinished
 from preflight.plugins.crash_cause import without_stack
 from preflight_tui.views.cancels import CancelRow, outcome_text
@@ -15,6 +16,7 @@ from preflight_tui.views.grid import Cell, Row
 from preflight_tui.views.outcomes import outcome_of
 from preflight_tui.views.parts import Part, Parts, label
 from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, Instance, cause
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
@@ -110,13 +112,19 @@ def most_relevant_column(store: Store, number: int) -> int:
     return grid.rows[number].latest
 
 
+def _short_name(store: Store, number: int, column: int) -> str:
+    action = store.outline.folded_builtin_at(column)
+    grid = store.grid
+    return grid.action_on(number, action.action) if action else grid.name_on(number, column)
+
+
 def _running_status(store: Store, number: int, column: int, available: int) -> Part:
     grid = store.grid
     row = store.cancels.rows.get((grid.rows[number].target, grid.columns[column].key))
     if grid.state(number, column) is State.CANCELLING and row is not None:
         return cancel_state(row, store.clock.now())
     cell = grid.detail(number, column)
-    name, style = grid.name_on(number, column), APPEARANCES[grid.state(number, column)].style
+    name, style = _short_name(store, number, column), APPEARANCES[grid.state(number, column)].style
     done = f" {cell.done}/{cell.total}" if cell.total else ""
     activity = cell.transfer or plain_output(cell.last_line).strip() or cell.command
     if not activity:
@@ -146,11 +154,9 @@ def _idle_status(store: Store, number: int, available: int) -> Part:
     is_healthy = row.health is not None and row.health.verdict == "healthy"
     if grid.run is not None and grid.run.health_only:
         return ("healthy", "ok") if is_healthy else ("no verdict", "muted")
-    cells, health = grid.cells[number], ", healthy" if is_healthy else ""
-    if count := cells.count(State.WOULD_CHANGE):
-        return f"{count} would change", "would"
-    if count := cells.count(State.CHANGED) + len(grid.partly_changed(number)):
-        return f"{count} changed{health}", "would"
+    health = ", healthy" if is_healthy else ""
+    if count := store.outline.count_changes(number):
+        return f"{count} would change" if store.is_check else f"{count} changed{health}", "would"
     return f"up to date{health}", "ok"
 
 
@@ -163,7 +169,7 @@ def _task_problem(store: Store, number: int, available: int) -> Part | None:
     cancellation = store.cancels.rows.get((grid.rows[number].target, grid.columns[column].key))
     if state in (State.CANCELLED, State.KILLED, State.LOST) and cancellation is not None:
         return f"{symbol} {outcome_text(cancellation)}", style
-    position, name = f"{column + 1:02}", grid.name_on(number, column)
+    position, name = f"{store.outline.number(column):02}", _short_name(store, number, column)
     if state is State.NOT_AS_APPROVED:
         return f"{symbol} not as approved: {position} {name}", "warning"
     if state not in (State.FAILED, State.LOST):
@@ -206,7 +212,7 @@ def cell_title(store: Store, number: int, column: int, available: int = 10_000) 
     name = store.grid.rows[number].name
     if not 0 <= column < len(store.grid.columns):
         return name
-    task = f" · {column + 1:02} {store.grid.name_on(number, column)}"
+    task = f" · {store.outline.number(column):02} {_short_name(store, number, column)}"
     return abbreviate([name], max(_MIN_NAME_WIDTH, available - cell_width(task)))[0] + task
 
 
@@ -231,6 +237,8 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         names = ": ".join(grid.action_on(number, key) for key in actions)
         uses = plain(grid.actions[actions[-1]].uses)
         lines.append(label("action", [(names, ""), (f"  {uses}", "muted")]))
+    if store.outline.folded_builtin_at(column):
+        lines.append(label("step", [(grid.name_on(number, column), "")]))
     lines.append(label("target", _target_parts(row)))
     if row.status == "unreachable":
         lines.append(label("reason", [(row.reason, "error")]))
@@ -303,8 +311,8 @@ def _state_parts(store: Store, state: State, cell: Cell) -> Parts:
         parts.append((f"  {cell.done}/{cell.total}", "muted"))
     if cell.transfer and state in RUNNING:
         parts.append((f"  {cell.transfer}", "muted"))
-    if cell.reason not in ("", cell.status):
-        parts.append((f"  {cell.reason}", "muted"))
+    if cell.reason not in ("", cell.status, Reason.MODULE_ERROR):
+        parts.append((f"  {explain(cell.reason)}", "muted"))
     return parts
 
 
@@ -344,7 +352,7 @@ def state_reason(store: Store, number: int, column: int) -> str:
     cell = store.grid.details.get((number, column))
     if state is State.LOST and not (cell and cell.status):
         return "engine exited mid-task: it may still be running"
-    if cell is not None and (message := one_line(cell.error or cell.message or cell.reason)):
+    if cell and (message := one_line(cell.error or cell.message or explain(cell.reason))):
         if (plugin := _plugin_of(store, number, column)) is None:
             return message
         return cause(one_line(without_stack(cell.error)) or message, plugin.path)

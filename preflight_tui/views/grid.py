@@ -32,6 +32,7 @@ from preflight.events import (
     Violation,
 )
 from preflight_tui.views.clock import parse_timestamp
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import one_line, plain, plain_output
 from preflight_tui.views.states import NEEDS_ATTENTION, OPEN, RUNNING, State
 
@@ -327,7 +328,7 @@ class Grid:
         row = self.rows[number]
         row.status, row.elapsed_ms = event.status, event.elapsed_ms
         row.message = one_line(event.message)
-        row.reason = row.reason or row.message or plain(event.reason)
+        row.reason = row.reason or row.message or plain(explain(event.reason))
         self._skip_pending(number)
         self.dirty.add(number)
 

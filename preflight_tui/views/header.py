@@ -119,7 +119,7 @@ def _finished_fraction(cells: bytearray) -> float:
 
 def task_counts(store: Store) -> Parts:
     """Return the symbol and cell count of each state that occurs."""
-    grid = store.grid
+    counts = store.outline.counts()
     parts: Parts = []
     for state in (
         State.OK,
@@ -134,10 +134,10 @@ def task_counts(store: Store) -> Parts:
         State.CANCELLED,
         State.SKIPPED,
     ):
-        if grid.counts[state]:
+        if counts[state]:
             appearance = APPEARANCES[state]
-            parts += [(f"{appearance.symbol}{grid.counts[state]}", appearance.style), (" ", "")]
-    running = sum(grid.counts[state] for state in RUNNING)
+            parts += [(f"{appearance.symbol}{counts[state]}", appearance.style), (" ", "")]
+    running = sum(counts[state] for state in RUNNING)
     if running:
         parts += [(f"{APPEARANCES[State.APPLYING].symbol}{running} now", "applying"), (" ", "")]
     return parts[:-1]
@@ -145,10 +145,12 @@ def task_counts(store: Store) -> Parts:
 
 def compact_status(store: Store) -> Parts:
     """Return the one-line status for a terminal that is too small."""
-    failed = store.grid.counts[State.FAILED] + store.grid.counts[State.UNREACHABLE]
-    running = sum(store.grid.counts[state] for state in RUNNING)
+    counts = store.outline.counts()
+    failed = counts[State.FAILED] + counts[State.UNREACHABLE]
+    running = sum(counts[state] for state in RUNNING)
+    done = counts.total() - running - counts[State.PENDING]
     return [
-        (f"{store.grid.done}/{store.grid.total}", "bold"),
+        (f"{done}/{counts.total()}", "bold"),
         (" ", ""),
         (f"◕{running}", "applying"),
         (" ", ""),

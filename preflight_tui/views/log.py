@@ -8,6 +8,7 @@ from collections import OrderedDict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple, Protocol
 
+from preflight.errors import Reason
 from preflight.events import (
     AnyEvent,
     CancelFinished,
@@ -41,7 +42,9 @@ from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.diff import not_named_in
 from preflight_tui.views.grid import Row
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.plugins import cause
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.wording import from_here
 
@@ -153,7 +156,8 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
 
 def _result_lines(event: TaskFinished, dry_run: bool) -> list[str]:
     duration = f" after {format_duration(event.elapsed_ms / 1000)}" if event.elapsed_ms else ""
-    reason = f" ({event.reason})" if event.reason not in ("", event.status) else ""
+    is_telling = event.reason not in ("", event.status, Reason.MODULE_ERROR)
+    reason = f" ({explain(event.reason)})" if is_telling else ""
     restart = "; needs a restart" if event.needs_restart else ""
     lines = [f"{status_word(event.status, dry_run=dry_run)}{reason}{duration}{restart}"]
     error = from_here(event.error) if event.reason == "plugin_start" else event.error
@@ -263,7 +267,15 @@ class LogReader:
     ``marks`` holds the sorted numbers of the lines that the operator marked.
     """
 
-    def __init__(self, record: Record, index: LineIndex, *, dry_run: bool = False) -> None:
+    def __init__(
+        self,
+        record: Record,
+        index: LineIndex,
+        *,
+        dry_run: bool = False,
+        scripts: OwnScripts | None = None,
+    ) -> None:
+        self._scripts = scripts or OwnScripts()
         self.marks: list[int] = []
         self._record = record
         self._index = index
@@ -302,7 +314,7 @@ class LogReader:
 
     def rows_of(self, event: AnyEvent) -> list[LogRow]:
         """Convert an event to output lines."""
-        return log_rows(event, dry_run=self._dry_run)
+        return log_rows(self._scripts.describe(event), dry_run=self._dry_run)
 
     def started(self) -> TaskStarted | None:
         """Return the task's first start event, or None if it has not started."""
@@ -371,9 +383,15 @@ class StreamReader(LogReader):
     """Reads the output of all targets, with a searchable target name before each line."""
 
     def __init__(
-        self, record: Record, index: LineIndex, rows: Sequence[Row], *, dry_run: bool = False
+        self,
+        record: Record,
+        index: LineIndex,
+        rows: Sequence[Row],
+        *,
+        dry_run: bool = False,
+        scripts: OwnScripts | None = None,
     ) -> None:
-        super().__init__(record, index, dry_run=dry_run)
+        super().__init__(record, index, dry_run=dry_run, scripts=scripts)
         self._targets = rows
         self._names: dict[str, str] = {}
 

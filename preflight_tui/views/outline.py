@@ -1,14 +1,19 @@
-"""The tree of tasks and actions, in which an action can be folded into a single cell."""
+"""The tree of tasks and actions, in which an action can be folded into a single cell.
+
+The grid has a column for each task of the engine. To the operator, a built-in action is one task,
+whose columns are its *steps*: it starts folded, has one number, and counts once.
+"""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection
 from functools import cached_property
 from typing import NamedTuple
 
 from preflight_tui.views.grid import Grid
 from preflight_tui.views.states import State
-from preflight_tui.views.task_keys import enclosing_actions
+from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
 
 # A folded action shows the first of these states that any of its tasks has.
 _STATE_PRIORITY = (
@@ -22,13 +27,17 @@ _STATE_PRIORITY = (
     State.CANCELLED,
     State.NOT_AS_APPROVED,
     State.PENDING,
+    State.WOULD_CHANGE,  # in a check, a task that waits for this change counts as ignored
     State.IGNORED,
     State.CHANGED,
-    State.WOULD_CHANGE,
     State.OK,
     State.SKIPPED,
     State.ABSENT,
 )
+
+
+def _leading_state(states: bytes | bytearray) -> State:
+    return next(state for state in _STATE_PRIORITY if state in states)
 
 
 class Branch(NamedTuple):
@@ -98,12 +107,13 @@ class Outline:
         self._grid = grid
         self._folded: frozenset[str] = frozenset()
         self._cache_key: tuple[int, int, frozenset[str]] = (-1, 0, frozenset())
-        self._tree = _Tree([], (), frozenset())
+        self._builtin: frozenset[str] = frozenset()
+        self._tree = self._tasks = _Tree([], (), frozenset())
 
     @property
     def is_plain(self) -> bool:
         """Whether nothing is folded: each column has a cell."""
-        return not self._folded
+        return len(self.cells) == len(self._grid.columns)
 
     @property
     def lines(self) -> list[Branch]:
@@ -114,6 +124,54 @@ class Outline:
     def cells(self) -> list[range]:
         """The range of columns behind each visible cell."""
         return self._current_tree().cells
+
+    def number(self, column: int) -> int:
+        """Return the number of the task that a column is, or is a step of."""
+        return self._task_tree().cell_of[column] + 1
+
+    def builtin_at(self, column: int) -> Branch | None:
+        """Return the built-in action that a column is a step of."""
+        tree = self._task_tree()
+        branch = tree.lines[tree.line_of[column]] if column in tree.line_of else None
+        return branch if branch and branch.action else None
+
+    def folded_builtin_at(self, column: int) -> Branch | None:
+        """Like :meth:`builtin_at`, unless the operator has asked for its steps."""
+        branch = self.builtin_at(column)
+        return branch if branch and branch.action in self._folded else None
+
+    def name(self, row: int, column: int) -> str:
+        """Return a task's name on one target. That of a step begins with its action's."""
+        name, branch = self._grid.name_on(row, column), self.builtin_at(column)
+        return f"{self._grid.action_on(row, branch.action)}: {name}" if branch else name
+
+    def title(self, row: int, column: int) -> str:
+        """Return a task's number and name."""
+        return f"{self.number(column):02} {self.name(row, column)}"
+
+    def counts(self) -> Counter[State]:
+        """Count the planned tasks of all targets by state."""
+        counts = Counter(self._grid.counts)
+        for span in (span for span in self._task_tree().cells if len(span) > 1):
+            alike = Counter(bytes(cells[span.start : span.stop]) for cells in self._grid.cells)
+            for states, targets in alike.items():
+                counts[_leading_state(states)] += targets
+                for state in set(states):
+                    counts[State(state)] -= targets * states.count(state)
+        del counts[State.ABSENT]
+        return counts
+
+    def count_changes(self, row: int) -> int:
+        """Count the tasks that have changed a target, or would."""
+        cells, tasks = self._grid.cells[row], self._task_tree().cell_of
+        changing = (State.CHANGED, State.WOULD_CHANGE)
+        columns = [column for column, state in enumerate(cells) if state in changing]
+        return len({tasks[column] for column in (*columns, *self._grid.partly_changed(row))})
+
+    def neighbour(self, row: int, column: int, direction: int) -> int:
+        """Return the column of the next or previous cell, or -1 before the first."""
+        cell = min(self.cell_of(column) + direction, len(self.cells) - 1)
+        return self.column_in(row, self.cells[cell]) if cell >= 0 else -1
 
     def cell_of(self, column: int) -> int:
         """Return the cell that contains a column, or -1."""
@@ -140,8 +198,7 @@ class Outline:
 
     def state(self, row: int, columns: range) -> State:
         """Return the highest-priority state in a range of columns."""
-        states = self._states(row, columns)
-        return next(state for state in _STATE_PRIORITY if state in states)
+        return _leading_state(self._states(row, columns))
 
     def fold(self, column: int) -> bool:
         """Fold the innermost open action around a column, or all if it is in no action.
@@ -149,6 +206,8 @@ class Outline:
         Return False if there was nothing to fold.
         """
         enclosing = self._enclosing(column)
+        if builtin := self.folded_builtin_at(column):  # the actions inside it are out of sight
+            enclosing = enclosing[: enclosing.index(builtin.action)]
         still_open = [key for key in enclosing or self._grid.actions if key not in self._folded]
         self._folded |= frozenset(still_open[-1:] if enclosing else still_open)
         return bool(still_open)
@@ -160,6 +219,7 @@ class Outline:
         self._folded -= frozenset(folded[:1] if enclosing else folded)
 
     def _enclosing(self, column: int) -> list[str]:
+        self._update()
         if column < 0:
             return []
         return enclosing_actions(self._grid.columns[column].key, self._grid.actions)
@@ -167,10 +227,23 @@ class Outline:
     def _states(self, row: int, columns: range) -> bytearray:
         return self._grid.cells[row][columns.start : columns.stop]
 
+    def _update(self) -> None:
+        """Lay out the trees again if the plan or the folds have changed."""
+        columns, actions = self._grid.columns, self._grid.actions
+        if self._cache_key == (len(columns), len(actions), self._folded):
+            return
+        keys = [column.key for column in columns]
+        builtin = frozenset(builtin_action_of(key, actions) for key in keys) - {""}
+        self._folded |= builtin - self._builtin
+        self._builtin = builtin
+        self._tree, self._tasks = _Tree(keys, actions, self._folded), _Tree(keys, actions, builtin)
+        self._cache_key = len(columns), len(actions), self._folded
+
+    def _task_tree(self) -> _Tree:
+        """Return the tree with one cell for each task, whatever the operator has folded."""
+        self._update()
+        return self._tasks
+
     def _current_tree(self) -> _Tree:
-        cache_key = (len(self._grid.columns), len(self._grid.actions), self._folded)
-        if cache_key != self._cache_key:
-            keys = [column.key for column in self._grid.columns]
-            self._tree = _Tree(keys, self._grid.actions, self._folded)
-            self._cache_key = cache_key
+        self._update()
         return self._tree

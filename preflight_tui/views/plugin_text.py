@@ -10,6 +10,7 @@ from preflight_tui.views.capability_meanings import VENDOR_PREFIX
 from preflight_tui.views.clock import format_duration, time_of_day
 from preflight_tui.views.parts import Parts, label
 from preflight_tui.views.plugins import SYMBOLS, Instance, Plugins
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import from_here, join_truncated, pluralize
 
@@ -108,7 +109,7 @@ def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
         error = instance.error.replace(f": {instance.headline}", "")
         error = error.removesuffix(f"; {instance.headline}")
         error = status if error == instance.headline else error
-        lines.append(label("error", [(error, ""), (f" · {instance.reason}", "muted")]))
+        lines.append(label("error", [(error, ""), (f" · {explain(instance.reason)}", "muted")]))
         if instance.reason in HINTS:
             lines.append(label("hint", [(hint_for(instance.reason, instance.plugin), "")]))
     elif instance.earlier_crash:

@@ -46,6 +46,7 @@ from preflight_tui.views.differences import Differences
 from preflight_tui.views.grid import Grid
 from preflight_tui.views.log import LineIndex, count_rows
 from preflight_tui.views.outline import Outline
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.plugins import Plugins
 from preflight_tui.views.script_run import OneTask, is_script
 from preflight_tui.views.states import State
@@ -105,6 +106,7 @@ class Store:
         self.is_check = False
         self.script: OneTask | None = None
         """Set if the run is that of a one-off script."""
+        self.scripts = OwnScripts()
         self.index: dict[Key, LineIndex] = {}
         self.stream = LineIndex()
         """The output of all targets, in arrival order."""
@@ -205,7 +207,7 @@ class Store:
             case TaskStarted():
                 self.grid.task_started(event)
             case TaskFinished():
-                self.grid.task_finished(event)
+                self.grid.task_finished(self.scripts.describe(event))
                 self.cancels.task_finished(event)
             case TransferProgress():
                 self.grid.transfer_progress(event)
@@ -226,7 +228,7 @@ class Store:
             case RunFinished():
                 self.grid.run_finished(event)
             case TargetStarted():
-                self.grid.target_started(event)
+                self.grid.target_started(self.scripts.describe(event))
                 if self._builtins is not None:
                     self.plugins.planned(event, self._builtins)
             case RolloutPlanned():

@@ -49,7 +49,7 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     at_once = f"  {grid.run.concurrency} at a time" if grid.run.concurrency else ""
     lines.append(label("targets", [*_outcomes(store, is_over=is_over), (at_once, "muted")], 8))
     tasks = task_counts(store) or [("none yet", "muted")]
-    lines.append(label("tasks", [*tasks, (f"  of {grid.total}", "muted")], 8))
+    lines.append(label("tasks", [*tasks, (f"  of {store.outline.counts().total()}", "muted")], 8))
     if store.warnings:
         lines.append(label("warnings", [(str(len(store.warnings)), "warning")], 8))
     lines.append(label("time", [(format_stopwatch(elapsed_s(store)), "bold"), *_slowest(store)], 8))
@@ -148,7 +148,7 @@ def _task_label(store: Store, problem: Problem) -> str:
         return "health" if problem.reason == row.health_problem else row.status
     if store.grid.state(problem.row, problem.column) is State.UNREACHABLE:
         return "connect"
-    return f"{problem.column + 1:02} {store.grid.name_on(problem.row, problem.column)}"
+    return store.outline.title(problem.row, problem.column)
 
 
 def _format_size(count: int) -> str:
@@ -171,7 +171,7 @@ def _slowest(store: Store) -> Parts:
     (row, column), cell = max(cells.items(), key=lambda item: item[1].elapsed_ms)
     if not cell.elapsed_ms:
         return []
-    name, task = store.grid.rows[row].name, store.grid.name_on(row, column)
+    name, task = store.grid.rows[row].name, store.outline.name(row, column)
     return [(f"   slowest: {task} on {name}, {format_duration(cell.elapsed_ms / 1000)}", "muted")]
 
 

@@ -8,6 +8,7 @@ from preflight_tui.views.detail import glyph
 from preflight_tui.views.grid import Cell
 from preflight_tui.views.outline import Branch
 from preflight_tui.views.parts import LazyLines, Parts
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import APPEARANCES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
@@ -19,6 +20,7 @@ _SKIP_LABELS = {
     "action-failed": "action",
     "nothing-changed": "no change",
     "cannot-tell": "cannot tell",
+    "not-approved": "not approved",
 }
 _NAME_WIDTH, _MODULE_WIDTH = 28, 14  # cells
 _FIXED_WIDTH = 33  # cells used by the marker, number, module and duration
@@ -61,12 +63,17 @@ def _action_line(
     finished = sum(state not in OPEN for state in states)
     sign = "▸" if branch.is_folded else "▾"
     name = f"{' ' * _INDENT * branch.depth}{sign} {grid.action_on(number, branch.action)}"
+    builtin = store.outline.builtin_at(branch.columns.start)
+    is_task = builtin is not None and builtin.action == branch.action
+    position = f"{store.outline.number(branch.columns.start):02}" if is_task else ""
+    uses = plain(grid.actions[branch.action].uses).removeprefix("preflight/")
+    is_quiet = is_task and branch.is_folded and finished in (0, len(states))
     return [
         glyph(store.outline.state(number, branch.columns)) if branch.is_folded else (" ", ""),
-        (_number("", store), "muted"),
+        (_number(position, store), "muted"),
         (fit_width(name, name_width), "bold"),
-        (f"  {padded(plain(grid.actions[branch.action].uses), module_width)}", "muted"),
-        (f"  {finished}/{len(states)}", "muted"),
+        (f"  {padded(uses, module_width)}", "muted"),
+        ("" if is_quiet else f"  {finished}/{len(states)}", "muted"),
     ]
 
 
@@ -74,7 +81,7 @@ def _skip_label(cell: Cell) -> str:
     """Say why a task was skipped. Any task that stops its target counts as a failed dependency."""
     if cell.reason == "dependency-failed" and cell.message.endswith(" before it"):
         return "after cancel" if cell.message.endswith("cancelled before it") else "after error"
-    return _SKIP_LABELS.get(cell.reason, cell.reason)
+    return _SKIP_LABELS.get(cell.reason, explain(cell.reason))
 
 
 def _number(text: str, store: Store) -> str:
@@ -94,9 +101,10 @@ def _task_line(
     elif state is State.SKIPPED:
         style = "muted"
     name = " " * _INDENT * branch.depth + grid.name_on(number, column)
+    position = "" if store.outline.builtin_at(column) else f"{store.outline.number(column):02}"
     parts: Parts = [
         glyph(state),
-        (_number(f"{column + 1:02}", store), "muted"),
+        (_number(position, store), "muted"),
         (fit_width(name, name_width), style),
         (f"  {padded(task.module, module_width)}", "muted"),
     ]

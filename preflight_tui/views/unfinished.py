@@ -75,7 +75,7 @@ def confirmation_lines(store: Store, row: int, column: int) -> list[Parts]:
     if grid.has_cell(row, column):
         state = grid.state(row, column)
         status = (APPEARANCES[state].label, APPEARANCES[state].style)
-        name = f"{column + 1:02} {grid.name_on(row, column)}"
+        name = store.outline.title(row, column)
         location = [(" on ", ""), (grid.rows[row].name, "bold"), (": ", ""), status]
         title = [("Retry ", ""), (name, "bold"), *location]
     return [title, [], [(_RETRY_EXPLANATION, "muted")]]

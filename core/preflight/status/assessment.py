@@ -143,6 +143,13 @@ class _Task(NamedTuple):
         """The verdicts on the tasks whose registered results this one uses."""
         return [self.earlier[key] for key in self.inputs.spec.reads if key in self.earlier]
 
+    @property
+    def reads_own_steps(self) -> bool:
+        """Whether all those tasks are steps of its built-in action, which one apply settles."""
+        spec = self.inputs.spec
+        own = tuple(f"{each.key}/" for each in spec.actions if each.ref.startswith(BUILTIN_PREFIX))
+        return all(key.startswith(own) for key in spec.reads)
+
 
 def _a_later_apply_died(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
     """An apply of any playbook may have changed anything, since a power cut loses its record."""
@@ -157,7 +164,9 @@ def _a_later_apply_died(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
 def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
     """A check would not give it the result of a change, or the result from another run."""
     for source in (verdict.evidence for verdict in task.results_read if not verdict.is_routine):
-        if source is not None and (source.was_applied or source.run_id != entry.run_id):
+        if source is None:
+            continue
+        if source.run_id != entry.run_id or (source.was_applied and not task.reads_own_steps):
             return found.uncertain(Cause.UNVERIFIED, entry)
     return None
 
@@ -166,7 +175,8 @@ def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) 
     """Another task has changed the target since the reading whose result it used."""
     for verdict in task.results_read:
         for write in verdict.later_writes:
-            if (write.run_id, write.name) != (entry.run_id, entry.name):
+            is_expected = write.name == entry.name or task.reads_own_steps
+            if write.run_id != entry.run_id or not is_expected:
                 return found.uncertain(Cause.UNVERIFIED, entry)
     return None
 

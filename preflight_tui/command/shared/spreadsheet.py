@@ -20,7 +20,7 @@ from preflight.events.escaping import escape_controls
 _FORMULA_START = re.compile(r'(?:^|(?<=;))(?=[\s"]*[-=+@])')
 _WORD = re.compile(r"[^\W\d_]+")
 _PART_OF_VALUE = re.compile(
-    r"(?i)[etap]|[ap]m|(jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])[a-z]{0,6}"
+    r"(?i)[et]|[ap]m|(jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])[a-z]{0,6}"
 )
 _VALUE_CHARS = re.compile(r"[\w .,:/%$€£()+-]{1,255}")  # 255: Excel's limit for text in a formula
 

@@ -44,8 +44,10 @@ def ask(app: Console) -> None:
         else:
             answers.append(_answer(app, "cancel.task", "Cancel this task", path))
         if actions := enclosing_actions(grid.columns[column].key, grid.actions):
-            label = f"Cancel all of {grid.action_on(row, actions[-1])} on this target"
-            answers.append(_answer(app, "cancel.action", label, f"{target}/{actions[-1]}"))
+            builtin = store.outline.builtin_at(column)
+            action = builtin.action if builtin else actions[-1]
+            label = f"Cancel all of {grid.action_on(row, action)} on this target"
+            answers.append(_answer(app, "cancel.action", label, f"{target}/{action}"))
     answers.append(_answer(app, "cancel.target", f"Cancel all of {grid.rows[row].name}", target))
     answers.append(_answer(app, "cancel.run", "Cancel the whole run", ""))
     _confirm(app, lambda: cancel_text.confirmation_lines(store, path), *answers)

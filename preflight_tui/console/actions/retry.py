@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from preflight_tui.console.actions.review import retry_warning
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.interface import Console
@@ -30,11 +32,16 @@ def ask(app: Console) -> None:
     if selected:
         target, name = grid.rows[row].target, grid.rows[row].name
         if column in selected:
-            suffix = f" only, leaving {len(selected) - 1} more unfinished"
-            label = "Retry this task" + (suffix if len(selected) > 1 else "")
-            path = f"{target}/{grid.columns[column].key}"
-            answers.append(Answer("retry.task", label, lambda: _retry(app, path)))
-        label = f"Retry unfinished on {name}: {unfinished.format_count(len(selected))}"
+            action = app.store.outline.folded_builtin_at(column)
+            steps = [step for step in selected if step in (action.columns if action else [column])]
+            others = _count_tasks(app, set(selected).difference(steps))
+            label = "Retry this task" + (
+                f" only, leaving {others} more unfinished" if others else ""
+            )
+            paths = [f"{target}/{grid.columns[step].key}" for step in steps]
+            answers.append(Answer("retry.task", label, lambda: _retry(app, *paths)))
+        count = unfinished.format_count(_count_tasks(app, selected))
+        label = f"Retry unfinished on {name}: {count}"
         answers.append(Answer("retry.target", label, lambda: _retry(app, target)))
         if column in selected and grid.state(row, column) in (State.CANCELLED, State.KILLED):
             answers.reverse()  # a plain yes also runs the tasks that the cancel has skipped
@@ -51,7 +58,7 @@ def _ask_targets(
     if not selected:
         app.notify(f"Nothing is left to retry on {description}.")
         return
-    label = unfinished.format_count(sum(map(len, selected.values())), len(selected))
+    label = unfinished.format_count(_count_tasks(app, *selected.values()), len(selected))
     names = [rows[row].target for row in selected]
     answer = Answer("retry.task", f"Retry unfinished: {label}", lambda: _retry(app, *names))
     lines: list[Parts] = [[(join_names(names), "")], *retry_warning(app)]
@@ -67,8 +74,12 @@ def ask_all(app: Console) -> None:
 
 def _retry_all_answer(app: Console) -> Answer:
     remaining = unfinished.by_row(app.store)
-    label = unfinished.format_count(sum(map(len, remaining.values())), len(remaining))
+    label = unfinished.format_count(_count_tasks(app, *remaining.values()), len(remaining))
     return Answer("retry.all", f"Retry all unfinished: {label}", lambda: _retry(app))
+
+
+def _count_tasks(app: Console, *columns_by_target: Iterable[int]) -> int:
+    return sum(len(set(map(app.store.outline.number, each))) for each in columns_by_target)
 
 
 def _can_retry(app: Console) -> bool:

@@ -67,7 +67,9 @@ class Bridge:
                     pair: reader for pair, reader in self._readers.items() if reader.marks
                 }
             index = self.store.log(key)
-            self._readers[key] = LogReader(self.record, index, dry_run=self.store.is_check)
+            self._readers[key] = LogReader(
+                self.record, index, dry_run=self.store.is_check, scripts=self.store.scripts
+            )
         return self._readers[key]
 
     def stream(self) -> StreamReader:
@@ -75,7 +77,11 @@ class Bridge:
         if self._stream is None:
             store = self.store
             self._stream = StreamReader(
-                self.record, store.stream, store.grid.rows, dry_run=store.is_check
+                self.record,
+                store.stream,
+                store.grid.rows,
+                dry_run=store.is_check,
+                scripts=store.scripts,
             )
         return self._stream
 

@@ -98,7 +98,7 @@ def _heading_height(layout: Layout, columns: int) -> int:
 def column_numbers(numbers: Sequence[int], step: int, *, tens: bool) -> str:
     """Return a heading row of task numbers. Narrow cells need a separate row for the tens.
 
-    A folded action has the number of its first task.
+    A folded action has the number of its first task. The steps of a built-in action share one.
     """
     if step > 2:
         return "".join(f"{number:02}".rjust(step) for number in numbers)
@@ -254,6 +254,9 @@ class Matrix(Pane, can_focus=True):
             position, column = divmod(index, width)
             row = self.order[position]
             if State(cells[row][column]) in NEEDS_ATTENTION:
+                action = self.store.outline.folded_builtin_at(column)
+                if action and column != self.store.outline.column_in(row, action.columns):
+                    continue  # the cursor stops only once in a folded action
                 self.post_message(self.Moved(row, column, pin=False))
                 return
         self.notify("No listed target has a failure.")
@@ -339,7 +342,8 @@ class Matrix(Pane, can_focus=True):
         layout = self._widths
         last = y == self.header_rows - 1
         cells = self.store.outline.cells[layout.first : layout.first + layout.columns]
-        numbers = column_numbers([span.start + 1 for span in cells], layout.step, tens=not last)
+        tasks = [self.store.outline.number(span.start) for span in cells]
+        numbers = column_numbers(tasks, layout.step, tens=not last)
         name = "target" if last else ""
         end = "status" if last else ""
         text = f" {name.ljust(layout.name)}  {numbers}  {end}"

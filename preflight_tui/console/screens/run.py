@@ -13,6 +13,7 @@ from preflight_tui.console.panes.matrix import Matrix
 from preflight_tui.console.screens.output_keys import ScreenWithOutput
 from preflight_tui.console.screens.run_layout import Needs, arrange
 from preflight_tui.views import wire_text
+from preflight_tui.views.action_detail import SUMMED_UP, action_lines
 from preflight_tui.views.detail import cell_lines, cell_title
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.plugin_text import plugin_heading, plugin_line, summary
@@ -47,7 +48,7 @@ class RunScreen(ScreenWithOutput):
         app = self.console_app
         row, column = app.cursor
         matrix = self.query_one(Matrix)
-        details = [*cell_lines(self.store, row, column), *self._param_summary(row, column)]
+        details = self._details(row, column)
         self._place_panes(details)
         matrix.sorting, matrix.marked = app.sorting, app.marked
         matrix.filter_text, matrix.filtered_rows = app.selection.query, app.selection.shown
@@ -72,6 +73,15 @@ class RunScreen(ScreenWithOutput):
         if app.marked:
             return app.marked.clear
         return None if self.focused in (matrix, None) else matrix.focus
+
+    def _details(self, row: int, column: int) -> list[Parts]:
+        store = self.store
+        action = store.outline.folded_builtin_at(column)
+        if action is None:
+            return [*cell_lines(store, row, column), *self._param_summary(row, column)]
+        if store.outline.state(row, action.columns) in SUMMED_UP:
+            return action_lines(store, row, action, self.query_one(Matrix).key("run.unfold"))
+        return cell_lines(store, row, column)
 
     def _param_summary(self, row: int, column: int) -> list[Parts]:
         """Return a summary of the task's params and source location."""

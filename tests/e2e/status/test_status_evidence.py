@@ -1,8 +1,10 @@
 """What ``status`` concludes from real runs and later edits."""
 
 import asyncio
+import csv
 import json
 import os
+import platform
 import shutil
 import signal
 import sys
@@ -222,10 +224,14 @@ def test_a_replaced_plugin_is_noticed_also_after_a_run_in_workers(site):
     assert verdict(site) == (None, {"sources": ["mark"]})
 
 
-def test_a_command_without_a_guard_stays_pending(site):
+def test_a_command_without_a_guard_leaves_nothing_pending(site):
     site.playbook(sh("true"), sh("touch made", creates="made"))
     site.apply()
-    assert verdict(site) == (1, {})
+    assert verdict(site) == (0, {})
+    assert "\nhere,up to date," in site.run("status", "--output", "csv")
+    names, values = csv.reader(site.run("facts", "--output", "csv").splitlines())
+    assert (values[0], values[names.index("os.family")]) == ("here", platform.system().lower())
+    assert not [name for name in names if name.startswith("env")]
 
 
 def test_a_task_that_used_the_result_of_a_change_needs_a_check(site):

@@ -234,7 +234,7 @@ async def test_an_ignored_failure_is_named_and_leaves_nothing_pending(site):
 
 async def test_the_machines_that_wait_behind_a_halt_are_pending(site):
     site.targets("first", "second", "done")
-    make = sh("test ! -e broken; touch {{ target.name }}", creates="{{ target.name }}")
+    make = sh("test ! -e broken && touch {{ target.name }}", creates="{{ target.name }}")
     site.playbook(make, rollout={"waves": [1, "rest"]})
     await site.apply()
     (site.folder / "first").unlink()
@@ -247,6 +247,19 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site):
     (site.folder / "broken").unlink()
     await site.apply()
     assert await site.verdict("second") == IN_ORDER
+
+
+async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monkeypatch):
+    look = {"register": "seen", "read_only": True, **sh("true")}
+    steps = [look, FINE | {"when": "seen.rc == 0"}, NOTE | {"register": "note"}]
+    steps += [PAGE | {"when": "note.changed"}]
+    site.write("actions/ours/action.yml", json.dumps({"name": "ours", "tasks": steps}))
+    monkeypatch.setattr("preflight.status.assessment.BUILTIN_PREFIX", "ours")  # real ones need root
+    site.playbook({"name": "Kiosk", "uses": "ours"})
+    await site.check()
+    assert reason_for(await site.status(), 0) == "1 change: Kiosk"
+    await site.apply()
+    assert await site.verdict() == IN_ORDER
 
 
 async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
