@@ -23,6 +23,7 @@ from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
 from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.interfaces.sources import ListFolder
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import texts_in
@@ -46,7 +47,7 @@ class SourceParams(NamedTuple):
 
     required: tuple[str, ...]
     optional: tuple[str, ...] = ()
-    list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None  # see Builtin
+    list_folder: ListFolder | None = None  # see Builtin
     installers: Callable[[dict[str, object]], Iterable[str]] = lambda _: ()
 
 
@@ -74,6 +75,7 @@ class Dependencies:
         self.files: set[Path] = set()
         self.external: dict[str, Path] = {}
         self.folders: dict[Path, set[str]] = {}  # the names to bundle, if not the whole folder
+        self.links: dict[Path, dict[str, str]] = {}  # of those folders; see ListFolder
         self.whole: set[Path] = set()  # needed by a plugin, whatever ``folders`` selects
         self.selections: set[Selection] = set()
         self.templates: dict[Path, str] = {}
@@ -200,7 +202,7 @@ class Dependencies:
         self,
         task: TaskSpec,
         folder: Path,
-        list_folder: Callable[[Path, Sequence[str]], list[str]],
+        list_folder: ListFolder,
         scope: Scope,
     ) -> None:
         """Keep a folder's excluded files out of the bundle, unless they depend on the target."""
@@ -208,11 +210,13 @@ class Dependencies:
         patterns = [] if exclude.depends_on_target else texts_in(exclude.value)
         self.selections.add((folder, frozenset(patterns)))
         try:
-            names = list_folder(folder, patterns)
+            names = list_folder(folder, patterns, task.params)
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
             raise ConfigError([task.problem(f"cannot add {folder} to the bundle: {exc}")]) from exc
-        self.folders.setdefault(folder, {""}).update(names)
+        self.folders.setdefault(folder, {""}).update(name for name in names if not names[name])
+        if links := {name: link for name, link in names.items() if link}:
+            self.links.setdefault(folder, {}).update(links)
 
     def _reject(self, task: TaskSpec, scope: Scope, message: str, *, strict: bool = False) -> None:
         """Raise if the task will run, and warn if it may. With ``strict``, raise in both cases."""

@@ -31,8 +31,8 @@ class BundledFolders(NamedTuple):
     ) -> BundledFolders:
         """Repeat the selection that ``stage`` made. ``plan`` must have no variable overrides."""
 
-        def list_nothing(_folder: Path, _exclude: Sequence[str]) -> list[str]:
-            return []
+        def list_nothing(_folder: Path, _exclude: Sequence[str], _args: object) -> dict[str, str]:
+            return {}
 
         tasks = [replace(task, ignore_errors=True) for task in plan.tasks]  # only warn
         unlisted = {

@@ -28,6 +28,7 @@ from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, Problem
 from preflight.events.masking.names import is_plaintext_password
+from preflight.interfaces.sources import BUNDLED_LINKS
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
 from preflight.project.nested import texts_in, texts_with_paths
@@ -133,6 +134,8 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
                 writer.add(name, file, mode=file.stat().st_mode & 0o755)
             elif name not in parents:  # a bundle holds only files, and sync ignores this one
                 writer.add(f"{name}/.preflight-empty", b"")
+            if links := dependencies.links.get(file):
+                writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
         _mark_project(writer, project_of(playbook.parent), layout)
         for name, content in secrets.items():
             writer.add(manifest.secrets[name], content, mode=0o600)

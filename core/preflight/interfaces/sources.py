@@ -13,6 +13,7 @@ import os
 import stat
 import threading
 import time
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -35,6 +36,15 @@ UNREADABLE = "unreadable"
 
 _SMALL_BYTES = 64 * 1024  # hashing this much is faster than switching to a thread
 IGNORED_FOLDERS = frozenset({".git", ".preflight"})
+
+ListFolder = Callable[[Path, Sequence[str], Mapping[str, object]], dict[str, str]]
+"""Given a source folder, exclude patterns and a task's params, returns the names that it reads.
+
+A link that is copied as such maps to where it leads, and every other name to an empty string.
+"""
+
+BUNDLED_LINKS = ".preflight-links"
+"""A bundle holds only files, so it lists the links of a source folder in this JSON file there."""
 
 
 class Coverage(NamedTuple):

@@ -62,7 +62,6 @@ from collections.abc import AsyncGenerator, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from io import BytesIO
-from itertools import accumulate
 from pathlib import Path
 from shlex import quote
 from typing import Annotated, NamedTuple
@@ -77,6 +76,7 @@ from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.sources import file_digest
+from preflight.modules.support.apps.launcher import AppName
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
@@ -88,24 +88,20 @@ from preflight.modules.support.effects import (
     with_permissions,
 )
 from preflight.modules.support.elevation import in_protected_folder
+from preflight.modules.support.folder_comparison import Comparison, inspect_folder, scan_dest
+from preflight.modules.support.folder_update import update_folder
 from preflight.modules.support.params import (
     Account,
     ControllerPath,
     Path_,
     bind,
     is_windows_path,
-    quote_path,
     refuse_windows_path,
     source_file,
 )
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import NEED, expect
 from preflight.modules.support.target_files import inspect_path, remote_content
-from preflight.modules.support.transfer.app_data import (
-    save_app_data,
-    warn_before_swap,
-    write_manifest,
-)
 from preflight.modules.support.transfer.archives import (
     Index,
     Member,
@@ -114,32 +110,28 @@ from preflight.modules.support.transfer.archives import (
     read_archive,
     save_index,
     split_name,
-    stays_inside,
     with_parents,
 )
 from preflight.modules.support.transfer.deletion import (
     deletion_claims,
     expect_absolute,
     expect_deletable,
+    expect_valid_build,
 )
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
-from preflight.modules.support.transfer.folders import batches
+from preflight.modules.support.transfer.goal import Goal, Item, Items
 from preflight.modules.support.transfer.names import match_names
-from preflight.modules.support.transfer.plan import SyncPlan
-from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.scratch import Scratch, shared_scratch
 from preflight.modules.support.transfer.staging import Staging, disk_bytes, expect_space, folders_of
-from preflight.modules.support.transfer.swap import AppName, app_closed, expect_program
 from preflight.modules.support.transfer.tree import (
     STAGING_NAME,
     Entry,
     Tree,
-    kept_names,
+    stays_inside,
     without_excluded,
 )
 from preflight.modules.support.trial import Machine, Trial
-from preflight.modules.symlink import REPLACE_LINK
-from preflight.modules.sync import expect_apart, expect_capacity, fill_digests, is_controller
+from preflight.modules.sync import expect_apart, is_controller
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 
@@ -181,9 +173,11 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     delete: bool = False
     """[Removes](../transfers.md#deletion) whatever the archive does not have."""
     keep: list[str] = []
-    """Patterns for what is copied only if it is missing, and never replaced or deleted."""
+    """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
     """An [app](../apps.md) to close after the upload, and to start once the files are in place."""
+    build: bool = False
+    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
     encoding: str | None = None
     """The code page of a zip file's [names](#file-names), such as `cp850` in Western Europe or
     `cp932` in Japan."""
@@ -197,7 +191,9 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):
             raise ValueError("set either src (on the controller) or remote_src (on the target)")
-        if self.delete:
+        if self.build:
+            expect_valid_build(self.app, delete=self.delete)
+        if self.delete or self.build:
             expect_absolute(self.dest)
         if "\n" in self.dest:
             raise ValueError("dest cannot contain a line break")
@@ -219,14 +215,11 @@ class Archive(NamedTuple):
 
 
 class ArchiveState(NamedTuple):
-    """The comparison of an archive with its folder. Sources in ``plan`` are keys of ``members``."""
+    """The comparison of an archive with its folder. The plan's sources are keys of ``members``."""
 
     archive: Archive
     members: Index
-    dest: Tree
-    permissions: Permissions
-    plan: SyncPlan
-    links: list[Change]
+    folder: Comparison
 
 
 class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
@@ -243,7 +236,7 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
 
     def resources(self, params: ArchiveParams, state: ArchiveState | None) -> Sequence[Resource]:
         """Return the destination, as written and as the target resolves it."""
-        paths = [params.dest, *([state.dest.root] if state else [])]
+        paths = [params.dest, *([state.folder.dest.root] if state else [])]
         return [path_resource(path, windows=is_windows_path(path)) for path in paths]
 
     async def inspect(self, params: ArchiveParams, ctx: TaskContext) -> ArchiveState | None:
@@ -256,28 +249,19 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             if not index:
                 index = await _read(archive, scratch, None, ctx)
                 await asyncio.to_thread(save_index, key, index)
-        state = await _compare(params, archive, index, ctx)
-        if params.app:
-            await warn_before_swap(state.dest, state.plan, state.permissions.owner, ctx)
-        return state
+        goal = _goal(params, archive, index)
+        dest = await scan_dest(goal, ctx)
+        if params.delete or params.build:
+            _refuse_dangerous(params, archive, goal.select(dest), dest, ctx)
+        permissions = Permissions.of(None, params.owner, params.group)
+        return ArchiveState(archive, index, await inspect_folder(goal, dest, permissions, ctx))
 
     def diff(self, params: ArchiveParams, state: ArchiveState | None) -> Diff:
-        """Return the entries that differ; raise if the folder is read-only or the disk is full."""
         if state is None:
             return Diff(message=f"{params.creates} exists")
-        changes = state.plan.changes() + state.links
-        if not changes:
-            return Diff()
-        expect_capacity(params.dest, state.dest, state.plan)
         message = f"{state.archive.name} would be unpacked to {params.dest}"
-        essential = state.plan.essential_changes() + state.links
-        return Diff(
-            changes=changes,
-            essential=essential,
-            stamps=state.plan.stamps,
-            message=message,
-            reusable=params.delete,  # so that only what the check has listed is deleted
-        )
+        # The plan is reused so that only what the check has listed is deleted.
+        return state.folder.diff(message, reusable=params.delete or params.build)
 
     def warnings(
         self, _params: ArchiveParams, state: ArchiveState | None, diff: Diff, _ctx: TaskContext
@@ -298,51 +282,31 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         _changes: list[Change],
         ctx: TaskContext,
     ) -> list[Change]:
-        changes = state.plan.changes(redacted=True) + state.links if state else []
+        changes = state.folder.plan.changes(redacted=True) if state else []
         return ctx.hide_replaced_secrets(changes)
 
     async def change(
         self, params: ArchiveParams, state: ArchiveState | None, _diff: Diff, ctx: TaskContext
     ) -> Applied[ArchiveState | None]:
-        """Stage and verify all files, then move them into place and create the links."""
         assert state is not None
-        if params.app:
-            links = [posixpath.relpath(link.path, params.dest) for link in state.links]
-            await expect_program(params.app, state.dest, state.plan.steps, links, ctx)
-        if not state.dest.exists:
-            await state.permissions.create_parents(state.dest.root, ctx)
-        await self._stage(params, state, ctx)
-        app = params.app if state.plan.changes_content or state.links else None
-        if ctx.review.is_enforced and not app and state.plan.can_lose_edits:
-            state.plan.expect_unedited(await folders_of(ctx).scan(params.dest, _spared(params)))
-        async with app_closed(app, ctx):
-            if app and state.dest.exists:  # it may have written files since the check
-                current = await _compare(params, state.archive, state.members, ctx)
-                if not ctx.review.is_enforced:  # which allows only the changes that it has shown
-                    if current.plan.files != state.plan.files:
-                        await self._stage(params, current, ctx)
-                    state = current
-                await save_app_data(current.dest, state.plan.steps, ctx)
-            await _commit(params, state, ctx)
-            after = await _compare(params, state.archive, state.members, ctx)
-        if app:
-            await write_manifest(after.dest, after.plan, ctx)
-        for warning in state.plan.owner_warnings(after.dest):
-            ctx.warn(warning)
-        message = f"unpacked {state.archive.name} to {params.dest}: {state.plan.summary()}"
-        return Applied(state=after, message=message)
 
-    async def _stage(self, params: ArchiveParams, state: ArchiveState, ctx: TaskContext) -> None:
-        folder = posixpath.join(state.dest.root, STAGING_NAME)
-        staged = await Staging(params.dest, folder, state.plan.files, ctx).open()
-        if not state.plan.files or await self._stage_on_target(state, staged, ctx):
-            await Staging(params.dest, staged.root, state.plan.files, ctx).fill()
-        else:
-            await _stage_from_controller(state, staged.root, ctx)
+        async def stage(found: Comparison) -> Tree:
+            return await self._stage(params, state._replace(folder=found), ctx)
+
+        after, summary = await update_folder(state.folder, stage, ctx)
+        message = f"unpacked {state.archive.name} to {params.dest}: {summary}"
+        return Applied(state=state._replace(folder=after), message=message)
+
+    async def _stage(self, params: ArchiveParams, state: ArchiveState, ctx: TaskContext) -> Tree:
+        folder = posixpath.join(state.folder.dest.root, STAGING_NAME)
+        staged = await Staging(params.dest, folder, state.folder.plan.files, ctx).open()
+        if not state.folder.plan.files or await self._stage_on_target(state, staged, ctx):
+            return await Staging(params.dest, staged.root, state.folder.plan.files, ctx).fill()
+        return await _stage_from_controller(state, staged.root, ctx)
 
     async def extract(self, state: ArchiveState, staging: str, ctx: TaskContext) -> None:
         """Write the plan's files to ``staging`` with the target's own tools."""
-        lines = [f"stage {quote(part.source)} {part.name}" for part in state.plan.files]
+        lines = [f"stage {quote(part.source)} {part.name}" for part in state.folder.plan.files]
         script = f"{NEED}archive={quote(state.archive.path)}; cd {quote(staging)} || exit{_UNPACK}"
         expect(await ctx.exec(script + "\n".join(lines)), "cannot unpack")
 
@@ -355,30 +319,16 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             for name, member in state.members.items()
         ):
             return False
-        files = state.plan.files
+        files = state.folder.plan.files
         sizes = [entry.size for entry in (*files, *state.members.values())]
         try:
-            expect_space(state.dest.root, disk_bytes(sizes), staged.free_bytes)
+            expect_space(state.folder.dest.root, disk_bytes(sizes), staged.free_bytes)
             await self.extract(state, staged.root, ctx)
             digests = await folders_of(ctx).digests(staged.root, [part.name for part in files])
         except ModuleError as exc:
             ctx.warn(f"unpacking through the controller instead of on the target: {exc.message}")
             return False
-        return digests == list(state.plan.files.values())
-
-
-async def _commit(params: ArchiveParams, state: ArchiveState, ctx: TaskContext) -> None:
-    state.plan.steps.keep_staging = bool(state.links)
-    await folders_of(ctx).commit(state.dest, state.plan.steps)
-    if not state.links:
-        return
-    owner = f"owner={state.permissions.owner or ''} group={state.permissions.group or ''}"
-    lines = [
-        f"replace_link {quote(link.after or '')} {quote_path(link.path)}" for link in state.links
-    ]
-    script = "\n".join([REPLACE_LINK, owner, *lines])
-    expect(await ctx.exec(script), f"cannot create the links in {params.dest}")
-    await folders_of(ctx).discard(state.dest.root, [STAGING_NAME])
+        return digests == list(state.folder.plan.files.values())
 
 
 async def _is_created(params: ArchiveParams, ctx: TaskContext) -> bool:
@@ -430,18 +380,18 @@ async def _read(
     return index
 
 
-async def _stage_from_controller(state: ArchiveState, staging: str, ctx: TaskContext) -> None:
+async def _stage_from_controller(state: ArchiveState, staging: str, ctx: TaskContext) -> Tree:
     async with _open_scratch(state.archive) as scratch:
         async with scratch.lock:
             unpacked = {path.name for path in scratch.path.iterdir()}
-            needed = state.plan.files.items()
+            needed = state.folder.plan.files.items()
             if sizes := {sha256: part.size for part, sha256 in needed if sha256 not in unpacked}:
                 await _read(state.archive, scratch, Unpack(scratch.path, sizes), ctx)
         files = {
             part._replace(source=str(scratch.path / sha256)): sha256
-            for part, sha256 in state.plan.files.items()
+            for part, sha256 in state.folder.plan.files.items()
         }
-        await Staging(state.dest.root, staging, files, ctx).fill()
+        return await Staging(state.folder.dest.root, staging, files, ctx).fill()
 
 
 def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
@@ -465,22 +415,15 @@ def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
         other = sources.get(name, source)
         is_merged = index[source].kind == index[other].kind == "directory"
         collides = origins.setdefault(name, stripped) != stripped and not is_merged
-        if collides and not _is_excluded(name, excludes):
+        if collides and not excludes.covers(name):
             problem = f"strip_components maps {other!r} and {source!r} to the same name"
             raise ValueError(f"{problem}: exclude the top folder of one")
         sources[name] = source
     return sources
 
 
-def _is_excluded(name: str, excludes: Excludes) -> bool:
-    parents = list(accumulate(name.split("/"), posixpath.join))
-    return any(excludes.match(path, is_folder=path != name) for path in parents)
-
-
-def _select_members(
-    params: ArchiveParams, index: Index, dest: Tree
-) -> tuple[dict[str, Member], dict[str, str]]:
-    """Return the entries by their names in the folder, and their names in the archive."""
+def _select_members(params: ArchiveParams, index: Index, dest: Tree) -> Items:
+    """Return the entries to unpack, with their names in the archive. Raises ``ValueError``."""
     sources = _strip(params, index, dest)
     members = with_parents((name, index[source]) for name, source in sources.items())
     entries = {name: Entry(kind=member.kind) for name, member in members.items()}
@@ -489,24 +432,26 @@ def _select_members(
     kept = [name for name in kept if name in listed]  # an implied folder needs content
     if not kept:
         raise ValueError("no entries are left: check the archive, strip_components and exclude")
-    has_links = dest.naming not in ("fat", "windows")
     for name in kept:
         member = members[name]
-        if member.kind == "special file" or (member.kind == "link" and not has_links):
+        if member.kind == "special file" or (member.kind == "link" and not dest.has_links):
             raise ValueError(f"the {member.kind} {name!r} is not supported here: exclude it")
-        if member.kind == "link" and not stays_inside(name, member.link):
+        if member.kind == "link" and not (params.build or stays_inside(name, member.link)):
             raise ValueError(f"the link {name!r} may point outside the folder: exclude it")
     spellings = match_names(kept, dest).items()
-    return (
-        {spelling: members[name] for name, spelling in spellings},
-        {spelling: sources.get(name, "") for name, spelling in spellings},
-    )
+    return {spelling: _item(members[name], sources.get(name, "")) for name, spelling in spellings}
+
+
+def _item(member: Member, source: str) -> Item:
+    entry = Entry(kind=member.kind, size=member.size, sha256=member.sha256, link=member.link)
+    mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
+    return Item(entry, source, mode if member.mode else None)
 
 
 def _refuse_dangerous(
-    params: ArchiveParams, archive: Archive, members: Index, dest: Tree, ctx: TaskContext
+    params: ArchiveParams, archive: Archive, items: Items, dest: Tree, ctx: TaskContext
 ) -> None:
-    has_files = any(member.kind == "file" for member in members.values())
+    has_files = any(item.entry.kind == "file" for item in items.values())
     expect_deletable(archive.name, params.dest, dest, has_files=has_files)
     if archive.on_target:
         expect_apart(archive.path, dest)
@@ -514,60 +459,16 @@ def _refuse_dangerous(
         expect_apart(os.path.realpath(archive.path), dest)
 
 
-def _spared(params: ArchiveParams) -> Excludes:
-    return Excludes([*params.exclude, *keep_patterns(params.keep, params.dest)])
+def _goal(params: ArchiveParams, archive: Archive, index: Index) -> Goal:
+    def select(dest: Tree) -> Items:
+        try:
+            return _select_members(params, index, dest)
+        except ValueError as exc:
+            message = f"cannot unpack {archive.name}: {exc}"
+            raise ModuleError(message, obstacle=archive.name) from exc
 
-
-async def _compare(
-    params: ArchiveParams, archive: Archive, index: Index, ctx: TaskContext
-) -> ArchiveState:
-    dest = await folders_of(ctx).scan(params.dest, _spared(params))
-    try:
-        members, sources = _select_members(params, index, dest)
-    except ValueError as exc:
-        raise ModuleError(f"cannot unpack {archive.name}: {exc}", obstacle=archive.name) from exc
-    if params.delete:
-        _refuse_dangerous(params, archive, members, dest, ctx)
-    for name in kept_names(members, dest, keep_patterns(params.keep, params.dest)):
-        del members[name]
-    existing = {
-        name: old
-        for name, member in members.items()
-        if (old := dest.entries.get(name)) and old.kind == member.kind
-    }
-    same_size = [name for name, old in existing.items() if old.size == members[name].size]
-    await fill_digests(dest, same_size, ctx)
-    permissions = await PosixFolders(ctx).numeric(Permissions.of(None, params.owner, params.group))
-    plan = SyncPlan(params.dest, dest, permissions)
-    for name, member in members.items():
-        if member.kind != "link" or name in existing:  # the plan corrects only a link's owner
-            entry = Entry(kind=member.kind, size=member.size, sha256=member.sha256)
-            mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
-            plan.add(name, entry, sources[name], mode if member.mode else None)
-        elif name in dest.entries:
-            plan.make_room(name)
-    plan.finish(_spared(params), delete=params.delete)
-    plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
-    link_names = [name for name, old in existing.items() if old.kind == "link"]
-    actual = await _read_links(dest.root, link_names, ctx)
-    links = [
-        Change(path=posixpath.join(params.dest, name), before=actual.get(name), after=member.link)
-        for name, member in members.items()
-        if member.kind == "link" and actual.get(name) != member.link
-    ]
-    return ArchiveState(archive, index, dest, permissions, plan, links)
-
-
-async def _read_links(root: str, names: Sequence[str], ctx: TaskContext) -> dict[str, str]:
-    links: dict[str, str] = {}
-    for batch in batches(names):
-        loop = f"for name in {' '.join(map(quote_path, batch))}"
-        result = await ctx.exec(
-            f"cd {quote(root)} && {loop}; do readlink \"$name\" || exit; printf '\\000'; done"
-        )
-        expect(result, f"cannot read the links in {root}")
-        links.update(zip(batch, result.text.split("\n\0"), strict=False))
-    return links
+    keep, build = keep_patterns(params.keep, params.dest), archive.name if params.build else ""
+    return Goal(params.dest, select, params.exclude, keep, params.delete, params.app, build)
 
 
 def _trial(machine: Machine) -> Trial:

@@ -55,26 +55,9 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign, padded
+from preflight.modules.support.transfer.links import REPLACE_LINK
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
-
-# Moving the link into the parent folder renames it over the old one. Naming the old link instead
-# would move it into the folder that the link points to. The mv of uutils 0.0.30 refuses a link that
-# dangles, as a relative one does in the temporary folder; Perl then renames it.
-REPLACE_LINK = r"""
-replace_link() {
-  temporary=${2%/*}/.preflight-link-$$
-  new=$temporary/${2##*/}
-  (umask 077; mkdir "$temporary") || exit
-  ln -s -- "$1" "$new" &&
-    { [ -z "$owner$group" ] || chown -h -- "$owner${group:+:$group}" "$new"; } &&
-    { mv -f "$new" "${2%/*}/" || perl -e 'rename shift, shift or exit 1' -- "$new" "$2" 2>&-; }
-  code=$?
-  rm -rf "$temporary"
-  [ $code = 0 ] || exit 1
-}
-"""
-"""Defines the atomic ``replace_link TO PATH``, which reads ``$owner`` and ``$group``."""
 
 _INSPECT = r"""
 if [ -L "$link" ]; then

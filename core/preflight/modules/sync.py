@@ -29,22 +29,26 @@ from __future__ import annotations
 import asyncio
 import posixpath
 import socket
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 
-from preflight.errors import ModuleError, TargetError
+from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
+from preflight.modules.support.apps.launcher import AppName
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import excludes, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
+from preflight.modules.support.folder_comparison import Comparison, inspect_folder, scan_dest
+from preflight.modules.support.folder_update import update_folder
 from preflight.modules.support.params import (
     Account,
     ControllerPath,
@@ -56,33 +60,30 @@ from preflight.modules.support.params import (
     refuse_windows_path,
 )
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.transfer.app_data import (
-    save_app_data,
-    warn_before_swap,
-    write_manifest,
-)
 from preflight.modules.support.transfer.deletion import (
     deletion_claims,
     expect_absolute,
     expect_deletable,
+    expect_valid_build,
 )
-from preflight.modules.support.transfer.digests import known_digests, remember_digests
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
+from preflight.modules.support.transfer.goal import Goal, Item, Items
+from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.names import match_names
-from preflight.modules.support.transfer.plan import SyncPlan
-from preflight.modules.support.transfer.posix import PosixFolders
-from preflight.modules.support.transfer.staging import Staging, expect_space, folders_of
-from preflight.modules.support.transfer.swap import AppName, app_closed, expect_program
-from preflight.modules.support.transfer.tree import (
-    STAGING_NAME,
-    Tree,
-    kept_names,
+from preflight.modules.support.transfer.source_folder import (
+    linked_file,
     scan_source,
     unsupported_entry,
     walk_source,
+)
+from preflight.modules.support.transfer.staging import Staging, folders_of
+from preflight.modules.support.transfer.tree import (
+    STAGING_NAME,
+    Tree,
     without_excluded,
 )
 from preflight.modules.support.trial import Machine, Trial
+from preflight.system import packed
 from preflight.system.cancellation import unwrap_exception_group
 
 
@@ -98,9 +99,11 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     delete: bool = False
     """Removes whatever the source does not have."""
     keep: list[str] = []
-    """Patterns for what is copied only if it is missing, and never replaced or deleted."""
+    """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
     """An [app](../apps.md) to close after the upload, and to start once the files are in place."""
+    build: bool = False
+    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
     mode: Mode | int | None = None
     """POSIX only: the mode of all files."""
     owner: Account | None = None
@@ -111,25 +114,18 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):
             raise ValueError("set either src (on the controller) or remote_src (on the target)")
-        if self.delete:
+        if self.build:
+            expect_valid_build(self.app, delete=self.delete)
+        if self.delete or self.build:
             expect_absolute(self.dest)
         if any("\n" in path for path in (self.dest, self.remote_src or "")):
             raise ValueError("dest and remote_src cannot contain a line break")
         parse_mode(self.mode)
 
-    @property
-    def spared(self) -> Excludes:
-        """What stays as it is in ``dest``."""
-        return Excludes([*self.exclude, *keep_patterns(self.keep, self.dest)])
 
-
-class SyncState(msgspec.Struct, frozen=True):
-    """Both folders, the desired permissions with numeric IDs, and the resulting plan."""
-
+class SyncState(NamedTuple):
     source: Tree
-    dest: Tree
-    permissions: Permissions
-    plan: SyncPlan
+    folder: Comparison
 
 
 class SyncModule(StateModule[SyncParams, SyncState]):
@@ -146,88 +142,58 @@ class SyncModule(StateModule[SyncParams, SyncState]):
 
     def resources(self, params: SyncParams, state: SyncState) -> Sequence[Resource]:
         """Return the destination, and a source that is on the target."""
-        paths = [params.dest, state.dest.root, *([state.source.root] if params.remote_src else [])]
-        return [path_resource(path, windows=state.dest.naming == "windows") for path in paths]
+        dest = state.folder.dest
+        paths = [params.dest, dest.root, *([state.source.root] if params.remote_src else [])]
+        return [path_resource(path, windows=dest.naming == "windows") for path in paths]
 
     async def inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
-                listing = group.create_task(folders_of(ctx).scan(params.dest, params.spared))
-                source = await _read_source(params, ctx)
-        dest = listing.result()
+                reading = group.create_task(_read_source(params, ctx))
+                goal = _goal(params, lambda dest: _select(reading.result(), dest))
+                if goal.lists_by_source:
+                    await asyncio.wait([reading])
+                dest = await scan_dest(goal, ctx)
+        source = reading.result()
         _refuse_dangerous(params, source, dest, ctx)
         permissions = Permissions.of(params.mode, params.owner, params.group)
-        permissions = await PosixFolders(ctx).numeric(permissions)
-        state = await _compare(params, source, dest, permissions, ctx)
-        if params.app:
-            await warn_before_swap(state.dest, state.plan, state.permissions.owner, ctx)
-        return state
+        return SyncState(source, await inspect_folder(goal, dest, permissions, ctx))
 
     def diff(self, params: SyncParams, state: SyncState) -> Diff:
-        """Return the plan's changes; raise if the folder is read-only or the disk is full."""
-        changes = state.plan.changes()
-        if not changes:
-            return Diff()
-        expect_capacity(params.dest, state.dest, state.plan)
-        message = f"{params.dest} would be synced: {state.plan.summary()}"
-        essential = state.plan.essential_changes()
         # Reusing the plan also means that nothing is deleted that the check did not list.
-        return Diff(
-            changes=changes,
-            essential=essential,
-            stamps=state.plan.stamps,
-            message=message,
-            reusable=True,
-        )
+        message = f"{params.dest} would be synced: {state.folder.plan.summary()}"
+        return state.folder.diff(message, reusable=True)
 
     def redact(
         self, _params: SyncParams, state: SyncState, _changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
-        return ctx.hide_replaced_secrets(state.plan.changes(redacted=True))
+        return ctx.hide_replaced_secrets(state.folder.plan.changes(redacted=True))
 
     async def change(
         self, params: SyncParams, state: SyncState, _diff: Diff, ctx: TaskContext
     ) -> Applied[SyncState]:
-        """Stage and commit the files, then compare again."""
-        folders = folders_of(ctx)
-        if params.app:
-            await expect_program(params.app, state.dest, state.plan.steps, (), ctx)
-        if not state.dest.exists:
-            await state.permissions.create_parents(state.dest.root, ctx)
-        staged = await _stage(params, state, ctx)
-        app = params.app if state.plan.changes_content else None
-        if ctx.review.is_enforced and not app and state.plan.can_lose_edits:
-            state.plan.expect_unedited(await folders.scan(params.dest, params.spared))
-        async with app_closed(app, ctx):
-            if app and state.dest.exists:  # it may have written files since the check
-                dest = await folders.scan(params.dest, params.spared)
-                if not ctx.review.is_enforced:  # which allows only the changes that it has shown
-                    uploaded = state.plan.files
-                    state = await _compare(params, state.source, dest, state.permissions, ctx)
-                    if state.plan.files != uploaded:
-                        staged = await _stage(params, state, ctx)
-                await save_app_data(dest, state.plan.steps, ctx)
-            await folders.commit(state.dest, state.plan.steps)
-            dest = await folders.scan(params.dest, params.spared)
-        plan = state.plan
-        for warning in plan.owner_warnings(dest):
-            ctx.warn(warning)
-        verified = {part.name: sha256 for part, sha256 in plan.files.items()}
-        for name, entry in dest.entries.items():  # avoid reading the same files a second time
-            part, old = plan.steps.moves.get(name), state.dest.entries.get(name)
-            if part is not None and entry.identity == staged.entries[part].identity:
-                entry.sha256 = verified[part]
-            elif old is not None and old.signature and old.signature == entry.signature:
-                entry.sha256 = old.sha256
-        after = await _compare(params, state.source, dest, state.permissions, ctx)
-        if app:
-            await write_manifest(after.dest, after.plan, ctx)
-        return Applied(state=after, message=f"synced {params.dest}: {plan.summary()}")
+        async def stage(found: Comparison) -> Tree:
+            folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
+            return await Staging(params.dest, folder, found.plan.files, ctx, remote=remote).fill()
+
+        after, summary = await update_folder(state.folder, stage, ctx)
+        message = f"synced {params.dest}: {summary}"
+        return Applied(state=state._replace(folder=after), message=message)
 
 
-async def _stage(params: SyncParams, state: SyncState, ctx: TaskContext) -> Tree:
-    folder, remote = posixpath.join(state.dest.root, STAGING_NAME), params.src is None
-    return await Staging(params.dest, folder, state.plan.files, ctx, remote=remote).fill()
+def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
+    keep = keep_patterns(params.keep, params.dest)
+    build = (params.src or params.remote_src or "") if params.build else ""
+    return Goal(params.dest, select, params.exclude, keep, params.delete, params.app, build)
+
+
+def _select(source: Tree, dest: Tree) -> Items:
+    items: Items = {}
+    for name, spelling in match_names(sorted(source.entries), dest).items():
+        needs_copy = source.entries[name].kind == "link" and not dest.has_links
+        original = linked_file(source, name) if needs_copy else name
+        items[spelling] = Item(source.entries[original], f"{source.root}/{original}")
+    return items
 
 
 def bind_sync(args: Args) -> SyncParams:
@@ -235,23 +201,25 @@ def bind_sync(args: Args) -> SyncParams:
     return bind(args, SyncParams)
 
 
-def expect_capacity(path: str, dest: Tree, plan: SyncPlan) -> None:
-    """Raise unless the folder is writable and has enough free space for the plan."""
-    if not dest.writable:
-        raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
-    expect_space(path, plan.needed_bytes, dest.free_bytes)
+def _is_build(args: Args) -> bool:
+    return args.get("build") is True
 
 
-def list_source(folder: Path, exclude: Sequence[str]) -> list[str]:
-    """Return the names to copy from ``folder``. Raises ``OSError`` or ``ModuleError``."""
-    return [name for name, _ in walk_source(str(folder), Excludes(exclude))]
+def list_source(folder: Path, exclude: Sequence[str], args: Args) -> dict[str, str]:
+    """Implement ``ListFolder``. Raises ``OSError`` or ``ModuleError``."""
+    if _is_build(args) and packed.isfile(folder):
+        return {}
+    found = walk_source(str(folder), Excludes(exclude), is_build=_is_build(args))
+    return {name: link for name, _, link in found}
 
 
 async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
     excludes = Excludes(params.exclude)
     if params.src is not None:
         try:
-            return await scan_source(ctx.source_path(params.src), params.exclude)
+            return await scan_source(
+                ctx.source_path(params.src), params.exclude, is_build=params.build
+            )
         except OSError as exc:
             reason = f"{exc.filename}: {exc.strerror}"
             raise invalid(f"cannot read src {params.src!r} on the controller: {reason}") from exc
@@ -271,12 +239,12 @@ async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
 
 
 def _refuse_dangerous(params: SyncParams, source: Tree, dest: Tree, ctx: TaskContext) -> None:
-    if params.delete:
+    if params.delete or params.build:
         has_files = any(entry.kind == "file" for entry in source.entries.values())
         name = params.src or params.remote_src or ""
         expect_deletable(name, params.dest, dest, has_files=has_files)
     if params.remote_src or is_controller(ctx):
-        expect_apart(source.root, dest)
+        expect_apart(source.origin or source.root, dest)
 
 
 def expect_apart(source: str, dest: Tree) -> None:
@@ -294,49 +262,6 @@ def is_controller(ctx: TaskContext) -> bool:
             return False
     names = ctx.target.info.hostname, socket.gethostname()
     return len({name.partition(".")[0].lower() for name in names}) == 1
-
-
-async def _compare(
-    params: SyncParams, source: Tree, dest: Tree, permissions: Permissions, ctx: TaskContext
-) -> SyncState:
-    names = match_names(sorted(source.entries), dest)
-    kept = kept_names(names.values(), dest, keep_patterns(params.keep, params.dest))
-    names = {name: spelling for name, spelling in names.items() if spelling not in kept}
-    same_size = [
-        spelling
-        for name, spelling in names.items()
-        if (entry := source.entries[name]).kind == "file"
-        and (old := dest.entries.get(spelling))
-        and old.size == entry.size
-    ]
-    await fill_digests(dest, same_size, ctx)
-    plan = SyncPlan(params.dest, dest, permissions)
-    for name, spelling in names.items():
-        plan.add(spelling, source.entries[name], f"{source.root}/{name}")
-    plan.finish(params.spared, delete=params.delete)
-    plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
-    return SyncState(source, dest, permissions, plan)
-
-
-async def fill_digests(tree: Tree, names: Sequence[str], ctx: TaskContext) -> None:
-    """Fill in the digests of files on the target, reading only those that may have changed."""
-    known = known_digests(tree.root, ctx)
-    current = {
-        name: record
-        for name, record in known.items()
-        if name in tree.entries and tree.entries[name].signature == record[0]
-    }
-    files = {name: tree.entries[name] for name in names if tree.entries[name].kind == "file"}
-    unknown = [name for name, entry in files.items() if not entry.sha256 and name not in current]
-    digests = await folders_of(ctx).digests(tree.root, unknown)
-    for name, digest in zip(unknown, digests, strict=True):
-        files[name].sha256 = digest
-    for name, entry in files.items():
-        entry.sha256 = entry.sha256 or current[name][1]
-        if entry.signature:
-            current[name] = entry.signature, entry.sha256
-    if current != known:
-        remember_digests(tree.root, current, ctx)
 
 
 def _trial(machine: Machine) -> Trial:
@@ -368,6 +293,7 @@ BUILTIN = Builtin(
     validate=bind_sync,
     sources=("src",),
     list_folder=list_source,
+    accepts_file=_is_build,
     category="files",
     effects=_effects,
     intent=_intent,

@@ -198,12 +198,13 @@ def _partial_param_problems(task: TaskSpec) -> Iterator[Problem]:
         yield task.problem(message)
 
 
-def _source_error(module: str, param: str, source: str, path: Path) -> str:
+def _source_error(task: TaskSpec, param: str, source: str, path: Path) -> str:
     """Return why ``source``, resolved to ``path``, cannot be used, or an empty string."""
     is_file = os.path.isfile(path)  # also False if permission is denied
-    if BUILTINS[module].list_folder is not None:
-        if os.path.isdir(path):
-            return ""
+    builtin = BUILTINS[task.module]
+    if builtin.list_folder is not None and os.path.isdir(path):
+        return ""
+    if builtin.list_folder is not None and not builtin.accepts_file(task.params):
         hint = (
             "copy a single file with 'file'" if is_file else f"looked for {path}{case_hint(path)}"
         )
@@ -254,7 +255,7 @@ def _missing_sources(task: TaskSpec, playbook: Path, installers: bool) -> Iterat
             continue
         folders = task.folders(playbook)
         path = resolve_source(source, folders).absolute()
-        if message := _source_error(task.module, name, source, path):
+        if message := _source_error(task, name, source, path):
             # Inside a built-in action, the mistake is in the task that uses the action.
             steps = (it for it in (task, *task.actions) if it.file.parent == users_folder(folders))
             step = next(steps, task)

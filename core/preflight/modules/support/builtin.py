@@ -6,7 +6,7 @@ with a one-line summary and an example, and that of each field of ``params`` des
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -14,6 +14,7 @@ import msgspec
 
 from preflight.interfaces.effects import Effects, undeclared
 from preflight.interfaces.module import Args, Module, Requirements
+from preflight.interfaces.sources import ListFolder
 from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
@@ -39,8 +40,10 @@ class Builtin(NamedTuple):
     """The sources that the check runs."""
     templates: tuple[str, ...] = ()
     """The sources that are rendered."""
-    list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None
-    """Makes the sources folders. Given one and ``exclude``, returns the names that are read."""
+    list_folder: ListFolder | None = None
+    """Makes the sources folders."""
+    accepts_file: Callable[[Args], bool] = lambda _: False
+    """Whether a task may name a single file in place of such a folder."""
     category: Category = "system"
     """Its group in the manual's list of modules."""
     elevation: Elevation | None = None

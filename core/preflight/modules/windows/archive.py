@@ -18,7 +18,7 @@ class WindowsArchive(ArchiveModule):
     def bind(self, args: Args) -> ArchiveParams:
         params = bind(args, ArchiveParams)
         reject_permissions(params)
-        if params.delete:
+        if params.delete or params.build:
             expect_drive(params.dest)
         return params
 
@@ -26,7 +26,7 @@ class WindowsArchive(ArchiveModule):
         """Unpack a zip file with .NET, which may decode the names differently."""
         files = [
             {"position": state.members[part.source].position, "part": part.name}
-            for part in state.plan.files
+            for part in state.folder.plan.files
         ]
         for batch in batches(files):
             result = await ctx.call(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ntpath
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 import msgspec
 
@@ -48,12 +48,21 @@ class WindowsFolders:
     def __init__(self, ctx: TaskContext) -> None:
         self._ctx = ctx
 
-    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
+    async def scan(
+        self,
+        path: str,
+        excludes: Excludes | None = None,
+        *,
+        only: Collection[str] | None = None,
+        in_use: bool = False,
+    ) -> Tree:
         globs = excludes.portable() if excludes else []
         query = {
             "path": path,
             "skip_names": [glob.text.replace("`", "``") for glob in globs if not glob.anchored],
             "skip_paths": [glob.text.replace("`", "``") for glob in globs if glob.anchored],
+            "only": sorted(only or ()),
+            "in_use": in_use,
         }
         listing = await run_check("folder", query, _Listing, self._ctx)
         entries: dict[str, Entry] = {}

@@ -16,7 +16,7 @@ class WindowsSync(SyncModule):
     def bind(self, args: Args) -> SyncParams:
         params = bind_sync(args)
         reject_permissions(params)
-        if params.delete:
+        if params.delete or params.build:
             expect_drive(params.dest)
         return params
 

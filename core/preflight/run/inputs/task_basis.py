@@ -121,7 +121,7 @@ class BasisDigests:
                 folders = [inputs.resolve(name) for _, name in inputs.sources(args)]
                 for folder, change in product(folders, inputs.effects(args).changes):
                     if (folder, change) not in self._copies:
-                        names = list_folder(folder, change.exclude)
+                        names = list_folder(folder, change.exclude, args)
                         files = [name for name in names if not (folder / name).is_dir()]
                         marks = marks_on_copies(change.path, files)
                         self._copies[folder, change] = frozenset(map(self._digests.of_value, marks))

@@ -23,6 +23,7 @@ from preflight.interfaces.sources import (
     UNREADABLE,
     Coverage,
     FolderSnapshot,
+    ListFolder,
     folder_snapshot,
     hash_source,
 )
@@ -68,7 +69,7 @@ class ModuleInputs(NamedTuple):
     public_content: Callable[[Args], Args] | None = None
     commands: tuple[str, ...] = ()
     list_paths: ListPaths | None = None
-    list_folder: Callable[[Path, Sequence[str]], list[str]] | None = None
+    list_folder: ListFolder | None = None
 
 
 class TaskInputs:

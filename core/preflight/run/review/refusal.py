@@ -12,7 +12,7 @@ CHECK_AGAIN = "check and review it again"
 CHANGED = "changed since the review"
 UNSEEN = "would change, which the review did not show"
 DELETED = "would be deleted, which the review did not show"
-_EXCLUDE = f"if a program on the target writes it, add it to the task's exclude; {CHECK_AGAIN}"
+_KEEP = f"if a program on the target writes it, list it in the task's keep; {CHECK_AGAIN}"
 _MAX_NAMES = 3
 
 
@@ -25,7 +25,7 @@ def not_as_reviewed(problem: str, way_out: str = CHECK_AGAIN) -> ReviewError:
 
 
 def difference(names: Sequence[str], problem: str, effects: Effects | None = None) -> ReviewError:
-    """Name what differs. Suggest ``exclude`` if it is in a folder that the ``effects`` fill."""
+    """Name what differs. Suggest ``keep`` if it is in a folder that the ``effects`` fill."""
     subject = ", ".join(names[:_MAX_NAMES]) or "the target"
     if len(names) > _MAX_NAMES:
         subject += f" and {len(names) - _MAX_NAMES} more"
@@ -37,4 +37,4 @@ def difference(names: Sequence[str], problem: str, effects: Effects | None = Non
         each.resource for each in changes if each.path and each.verb in ("replaces", "edits")
     }
     is_inside = any(folders.intersection(containers(path_resource(name))) for name in names)
-    return not_as_reviewed(f"{subject} {problem}", _EXCLUDE if is_inside else CHECK_AGAIN)
+    return not_as_reviewed(f"{subject} {problem}", _KEEP if is_inside else CHECK_AGAIN)

@@ -96,7 +96,7 @@ async def test_creates_is_not_trusted_until_the_links_exist(bench, tmp_path, mon
     path = write_archive(tmp_path / "a.tar", {"run": b"x", "alias": link("run")})
     args = {"src": path, "dest": str(tmp_path / "out"), "creates": "run"}
     with monkeypatch.context() as patch:
-        patch.setattr("preflight.modules.archive.REPLACE_LINK", "exit 1")
+        patch.setattr("preflight.modules.support.transfer.links.REPLACE_LINK", "exit 1")
         with pytest.raises(ModuleError, match="cannot create the links"):
             await bench.apply("archive", **args)
     assert (await bench.check("archive", **args)).needs_change
@@ -329,7 +329,12 @@ async def test_what_is_kept_is_copied_only_if_it_is_missing(bench, tmp_path, mod
     write = write_archive if module == "archive" else write_tree
     source = str(write(tmp_path / "build.zip", files))
     dest = write_tree(tmp_path / "out", {"a.ini": b"mine", "old/c.ini": b"mine", "data/2": b"mine"})
-    expected = read_tree(dest) | {"b.ini": b"new", "saves": None, "saves/1": b"new"}
+    expected = read_tree(dest) | {
+        "b.ini": b"new",
+        "data/1": b"new",
+        "saves": None,
+        "saves/1": b"new",
+    }
     (dest / "old/stray").touch()
     keep = ["*.ini", "data/", "/saves"]
     await bench.converge(module, src=source, dest=str(dest), delete=True, keep=keep)

@@ -23,7 +23,7 @@ import msgspec
 
 from preflight.events.types import format_bytes
 from preflight.interfaces.digest_cache import load_digests, save_digests
-from preflight.modules.support.transfer.tree import MAX_DEPTH, Kind, parent_of
+from preflight.modules.support.transfer.tree import MAX_DEPTH, Kind, parent_of, without_dots
 from preflight.modules.support.zip_streams import open_member
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
@@ -110,10 +110,10 @@ def read_archive(path: Path, unpack: Unpack | None, encoding: str | None = None)
                     wanted = unpack if header.size in sizes else None
                     member = member._replace(sha256=_read_file(stream, wanted))
                 elif header.kind == "file":
-                    member = latest.get(_without_dots(_checked_name(header.link)))
+                    member = latest.get(without_dots(_checked_name(header.link)))
                     if member is None or member.kind == "directory":
                         raise ValueError(f"the hard link {name!r} points to a missing file")
-                old = latest.get(plain := _without_dots(name), member)
+                old = latest.get(plain := without_dots(name), member)
                 if (old.kind, old.link) != (member.kind, member.link):
                     raise ValueError(f"it has conflicting entries for {name!r}")
                 index.pop(name, None)
@@ -148,15 +148,7 @@ def with_parents(members: Iterable[tuple[str, Member]]) -> Index:
 def split_name(name: str, strip_components: int) -> tuple[list[str], str]:
     """Return the leading parts that ``tar --strip-components`` removes, and the rest."""
     parts = name.split("/")
-    return parts[:strip_components], _without_dots("/".join(parts[strip_components:]))
-
-
-def stays_inside(name: str, link: str) -> bool:
-    """Return whether a link stays in the folder. A ``..`` after a name could follow a link out."""
-    parts = _without_dots(link).split("/")
-    levels_up, depth = parts.count(".."), _without_dots(name).count("/")
-    is_relative = bool(link) and not re.search(r"^/|[\x00-\x1f]", link)
-    return is_relative and levels_up <= depth and ".." not in parts[levels_up:]
+    return parts[:strip_components], without_dots("/".join(parts[strip_components:]))
 
 
 class _Limits:
@@ -173,10 +165,6 @@ class _Limits:
             raise ValueError(f"its names have more than {_MAX_NAMES_CHARS} characters: split it")
         if self._bytes > _MAX_UNPACKED_BYTES:
             raise ValueError(f"it holds more than {format_bytes(_MAX_UNPACKED_BYTES)}: split it")
-
-
-def _without_dots(name: str) -> str:
-    return "/".join(part for part in name.split("/") if part not in ("", "."))
 
 
 def _checked_name(name: str) -> str:

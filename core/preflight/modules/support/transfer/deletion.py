@@ -18,6 +18,12 @@ def expect_absolute(path: str) -> None:
         raise ValueError(f"dest {path!r} is not absolute: delete needs an absolute path")
 
 
+def expect_valid_build(app: str | None, *, delete: bool) -> None:
+    """Raise ``ValueError`` unless these params go with ``build``."""
+    if app is None or delete:
+        raise ValueError("build needs app, and cannot be combined with delete")
+
+
 def expect_drive(path: str) -> None:
     """Raise unless the destination is absolute on Windows."""
     if not is_windows_path(path):
@@ -35,9 +41,12 @@ def expect_deletable(source: str, path: str, dest: Tree, *, has_files: bool) -> 
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:
-    """Return the claim of a task that decides the whole content of its folder."""
-    if args.get("delete") is not True or excludes(args):
+    """Return the claim of a task that would delete the files of another such task."""
+    if args.get("build") is True and not args.get("keep"):
+        fix = "give each build its own folder"
+    elif args.get("delete") is True and not excludes(args):
+        fix = "with delete, give each source its own dest"
+    else:
         return ()
     source = posixpath.normpath(str(args.get("src") or args.get("remote_src")))
-    fix = "with delete, give each source its own dest"
     return (Claim(("path", args.get("dest")), "whole content", source, fix, destructive=True),)

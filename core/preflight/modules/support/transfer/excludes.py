@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 import string
 from collections.abc import Iterator, Sequence
 from fnmatch import translate
+from itertools import accumulate
 from typing import NamedTuple
 
 from preflight.interfaces.sources import IGNORED_FOLDERS
@@ -63,6 +65,11 @@ class Excludes:
             self._paths[is_folder].match(name)
         )
 
+    def covers(self, name: str) -> bool:
+        """Return whether a pattern matches a file, or a folder above it."""
+        paths = accumulate(name.split("/"), posixpath.join)
+        return any(self.match(path, is_folder=path != name) for path in paths)
+
     def match_name(self, base: str, *, is_folder: bool) -> bool:
         """Return whether a pattern matches this name at any depth."""
         return bool(self._names[is_folder].match(base))
@@ -81,9 +88,13 @@ class Excludes:
 
 
 def keep_patterns(keep: Sequence[str], dest: str) -> list[str]:
-    """Add what ``keep`` implies: a full path also from ``dest`` on, and the journals of SQLite."""
+    """Add what ``keep`` implies.
+
+    That is each part of "a, b", a full path also from ``dest`` on, and the journals of SQLite.
+    """
     root = dest.replace("\\", "/").rstrip("/")
     patterns = [pattern.replace("\\", "/") for pattern in keep]
+    patterns += [part.strip() for p in patterns if "," in p for part in p.split(",")]
     patterns += [p[len(root) :] for p in patterns if p.lower().startswith(f"{root.lower()}/")]
     files = [pattern for pattern in patterns if not pattern.endswith(("/", "*"))]
     return patterns + [file + suffix for file in files for suffix in ("-wal", "-shm", "-journal")]

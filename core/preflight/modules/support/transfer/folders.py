@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
@@ -52,10 +52,19 @@ class Commit(msgspec.Struct, kw_only=True):
 class Folders(Protocol):
     """The folder operations of one target, run with a task's privileges."""
 
-    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
+    async def scan(
+        self,
+        path: str,
+        excludes: Excludes | None = None,
+        *,
+        only: Collection[str] | None = None,
+        in_use: bool = False,
+    ) -> Tree:
         """List a folder without entering links. Writes nothing.
 
         What is below excluded folders may be left out, and excluded entries may lack all details.
+        Of the folders directly in ``path``, ``only`` names those whose content is needed. If the
+        folder is ``in_use``, an entry that disappears meanwhile is no error.
         """
         ...
 

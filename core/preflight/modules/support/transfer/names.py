@@ -22,11 +22,11 @@ def match_names(names: Iterable[str], dest: Tree) -> dict[str, str]:
 
     Raises :class:`ModuleError` if a name is illegal there, or two would be the same file.
     """
-    existing = {_fold(name, dest): name for name in dest.entries}
+    existing = {fold_name(name, dest): name for name in dest.entries}
     seen: dict[str, str] = {}
     spelling: dict[str, str] = {}
     for name in names:
-        key = _fold(name, dest)
+        key = fold_name(name, dest)
         parent, slash, base = name.rpartition("/")
         problem = _problem(name, base, dest)
         if seen.setdefault(key, name) != name:
@@ -38,7 +38,8 @@ def match_names(names: Iterable[str], dest: Tree) -> dict[str, str]:
     return spelling
 
 
-def _fold(name: str, dest: Tree) -> str:
+def fold_name(name: str, dest: Tree) -> str:
+    """Return a key that is equal for all spellings of one file."""
     if dest.naming == "posix":
         return name
     return (unicodedata.normalize("NFC", name) if dest.naming == "caseless" else name).lower()

@@ -34,12 +34,14 @@ _MAX_CHANGES = 200
 class SyncPlan:
     """The ``files`` to stage and the ``steps`` that then make ``dest`` match the source.
 
-    ``path`` is the destination as the task names it. ``permissions`` has numeric IDs.
+    ``links`` are created after the steps. ``path`` is the destination as the task names it.
+    ``permissions`` has numeric IDs.
     """
 
     def __init__(self, path: str, dest: Tree, permissions: Permissions) -> None:
         self.files: dict[Part, str] = {}
         self.steps = Commit()
+        self.links: dict[str, str] = {}
         self.stamps: dict[str, str] = {}  # see CheckResult
         self.matching_files: list[str] = []  # those that already have the source's content
         self._path = path
@@ -51,14 +53,39 @@ class SyncPlan:
         self._desired: set[str] = set()
         self._conflicts: set[str] = set()
         self._leftovers: set[str] = set()
+        self._link_changes: list[Change] = []
+        self._owned: Collection[str] | None = None
+        self._setuid_helpers: set[str] = set()
+        self._is_recorded = True
         if not dest.exists and (owner := _owner(permissions.owner, permissions.group)):
             self.steps.access[""] = Access(owner=owner)
 
+    def treat_as_build(
+        self, owned: Collection[str], unedited: Collection[str], *, is_recorded: bool
+    ) -> None:
+        """Delete only the ``owned`` entries, and give the folder itself to the owner. Call first.
+
+        A program that root has made setuid stays so, as Electron's sandbox needs. It must be
+        ``unedited``, or the app could pass that right on to another program by renaming it.
+        """
+        self._owned, self._is_recorded = owned, is_recorded
+        dest, owner = self._dest, self._permissions.owner
+        for name in unedited:
+            entry = dest.entries[name]
+            if entry.kind == "file" and entry.uid == "0" and entry.mode & stat.S_ISUID:
+                self._setuid_helpers.add(name)
+        if owner and dest.exists and dest.uid != owner and dest.naming != "fat":
+            self._changes += changed(f"{self._path} (owner)", dest.uid, owner)
+            self.steps.access[""] = Access(owner=_owner(owner, self._permissions.group))
+
     def add(self, name: str, entry: Entry, source: str, new_mode: int | None = None) -> None:
-        """Plan for ``name`` to become like ``entry``, the file or folder at the path ``source``.
+        """Plan for ``name`` to become like ``entry``, which is at the path ``source``.
 
         Add parents first. ``new_mode`` replaces the default mode of something that is created.
         """
+        if entry.kind == "link":
+            self._add_link(name, entry.link)
+            return
         self._desired.add(name)
         if parent_of(name) in self._private:
             self._private.add(name)
@@ -79,24 +106,28 @@ class SyncPlan:
             self.files[part] = entry.sha256
             self.steps.moves[name] = part.name
         if self._dest.naming != "fat":  # which has no permissions
-            access = self.steps.access[name] = self._new_access(entry, old, new_mode)
+            access = self.steps.access[name] = self._new_access(name, entry, old, new_mode)
             if is_private_mode(access.mode):
                 self._private.add(name)
 
-    def make_room(self, name: str) -> None:
-        """Plan to remove the existing ``name``, in whose place the caller creates a link."""
-        self._conflicts.add(name)
-        self._record_change(name, self._dest.entries[name], None)
+    def _add_link(self, name: str, link: str) -> None:
+        old, before = self._dest.entries.get(name), None
+        if old is not None and old.kind == "link":
+            before = old.link
+            self._desired.add(name)
+            self._correct_access(name, old)
+        elif old is not None:
+            self._conflicts.add(name)
+            self._record_change(name, old, None)
+        if before != link:
+            self.links[name] = link
+            self._link_changes.append(Change(path=self._display(name), before=before, after=link))
 
     def finish(self, excludes: Excludes, *, delete: bool) -> None:
         """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
         entries = self._dest.entries
         candidates = self._conflicts | (entries.keys() - self._desired)
         self._dest.expect_readable(self._desired)
-        removable = set[str]()
-        if delete and candidates:
-            removable = candidates & without_excluded(entries, excludes).keys()
-            self._dest.expect_readable(removable)
         leftovers = {name for name in candidates if posixpath.basename(name) in LEFTOVER_NAMES}
         self.steps.obstacles += sorted(leftovers)
         self._leftovers = leftovers
@@ -106,6 +137,12 @@ class SyncPlan:
             for name in sorted(candidates):
                 if parent_of(name) in in_the_way:
                     in_the_way.add(name)
+        removable = set[str]()
+        if delete and candidates:
+            removable = candidates & without_excluded(entries, excludes).keys()
+            if self._owned is not None:
+                removable &= {*self._owned, *in_the_way}
+            self._dest.expect_readable(removable)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:
                 (self.steps.obstacles if name in in_the_way else self.steps.removals).append(name)
@@ -120,13 +157,20 @@ class SyncPlan:
                 raise ModuleError(message, obstacle=path)
             else:
                 removable.discard(parent_of(name))
-        # These two are listed only on their own, so a review stays valid after an interruption.
+        # These are listed only on their own, so a review stays valid after an interruption.
         if not self._changes and not self._dest.exists:
             self._changes.append(Change(path=self._path, after="a directory"))
         if not self._changes and (STAGING_NAME in entries or leftovers):
             self._changes.append(
                 Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
             )
+        if not (self._changes or self.links or self._is_recorded):
+            self._changes.append(Change(path=f"{self._path} (list of files)", after="recorded"))
+
+    def limit_removals(self, current: SyncPlan) -> None:
+        """Leave in place what a newer plan does, such as a folder that the app has just used."""
+        allowed = set(current.steps.removals)
+        self.steps.removals = [name for name in self.steps.removals if name in allowed]
 
     @property
     def needed_bytes(self) -> int:
@@ -161,19 +205,19 @@ class SyncPlan:
             changes[_MAX_CHANGES:] = [
                 Change(path=self._path, after=f"{len(rest)} more changes ({digest})")
             ]
-        return changes
+        return changes + self._link_changes
 
     def essential_changes(self) -> list[Change]:
         """Return all changes except the creation of folders that hold other new entries."""
         parents = {parent_of(name) for name in self._desired}
         implied = {self._display(name) for name in self.steps.directories if name in parents}
         changes = (c for c in self._changes if c.before is not None or c.path not in implied)
-        return sorted(changes, key=lambda change: change.path)
+        return sorted(changes, key=lambda change: change.path) + self._link_changes
 
     @property
     def changes_content(self) -> bool:
         """Whether it does more than correct permissions and clear away an unfinished transfer."""
-        return bool(self.steps.moves or self.steps.directories or self.steps.removals)
+        return bool(self.steps.moves or self.steps.directories or self.steps.removals or self.links)
 
     @property
     def can_lose_edits(self) -> bool:
@@ -208,6 +252,7 @@ class SyncPlan:
         counts = {
             f"{files} ({size}) copied": len(self.files),
             f"{folders} created": len(steps.directories),
+            "link set" if len(self.links) == 1 else "links set": len(self.links),
             "deleted": len({*steps.obstacles, *steps.removals} - self._leftovers),
             "with new permissions": len(
                 steps.access.keys() - {"", *steps.moves, *steps.directories}
@@ -216,7 +261,9 @@ class SyncPlan:
         phrases = [f"{count} {text}" for text, count in counts.items() if count]
         return ", ".join(phrases) or "no files copied"
 
-    def _new_access(self, entry: Entry, old: Entry | None, new_mode: int | None) -> Access:
+    def _new_access(
+        self, name: str, entry: Entry, old: Entry | None, new_mode: int | None
+    ) -> Access:
         mode = self._permissions.mode
         owner = _owner(self._permissions.owner, self._permissions.group)
         if entry.kind != "file":
@@ -225,6 +272,8 @@ class SyncPlan:
             default = new_mode or (0o755 if entry.mode & stat.S_IXUSR else 0o644)
             return Access(default if mode is None else mode, owner, is_mode_optional=mode is None)
         old_owner = _owner(old.uid, old.gid)
+        if name in self._setuid_helpers:
+            return Access(old.mode, old_owner)
         if mode is not None:
             return Access(mode, owner, old_owner)
         special_bits = 0 if owner else old.mode & 0o7000
@@ -234,7 +283,7 @@ class SyncPlan:
 
     def _correct_access(self, name: str, old: Entry) -> None:
         permissions = self._permissions
-        if not permissions:
+        if not permissions or name in self._setuid_helpers:
             return
         path, mode = self._display(name), permissions.mode if old.kind == "file" else None
         changes = changed(f"{path} (owner)", old.uid, permissions.owner or old.uid)

@@ -20,9 +20,10 @@ The scripts run with GNU, BusyBox and BSD tools, whose ``stat`` differs most.
 from __future__ import annotations
 
 import posixpath
+import re
 import stat
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from shlex import quote
 
@@ -58,6 +59,7 @@ from preflight.modules.support.transfer.tree import (
 
 _MAX_LISTING_BYTES = 64 * 1024 * 1024
 _MAX_ARGUMENTS = 500
+_ONLY_VANISHED = re.compile(rb"((find|stat): .*\./.*: No such file or directory\n)++")
 _KINDS: dict[int, Kind] = {stat.S_IFREG: "file", stat.S_IFDIR: "directory", stat.S_IFLNK: "link"}
 
 # enter changes to a real path, and fails if a link has taken the place of any part of it.
@@ -162,17 +164,25 @@ class PosixFolders:
     def __init__(self, ctx: TaskContext) -> None:
         self._ctx = ctx
 
-    async def scan(self, path: str, excludes: Excludes | None = None) -> Tree:
+    async def scan(
+        self,
+        path: str,
+        excludes: Excludes | None = None,
+        *,
+        only: Collection[str] | None = None,
+        in_use: bool = False,
+    ) -> Tree:
         async def run(tests: str) -> Tree:
             script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
-            return self._parse(await self._run(script, f"cannot list {path}"))
+            return self._parse(await self._run(script, f"cannot list {path}", in_use=in_use))
 
         if excludes is None:
             return await run("")
+        skipped = [_other_top_folders(only)] if only and len(only) <= _MAX_ARGUMENTS else []
         try:
-            return await run(_prune(excludes.portable()))
+            return await run(_prune(excludes.portable(), *skipped))
         except ModuleError:  # testing each folder is slow, so only a second attempt does it
-            return await run(_prune(excludes.portable(), _UNREADABLE))
+            return await run(_prune(excludes.portable(), *skipped, _UNREADABLE))
 
     async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
         """Judge by the modes in the listing."""
@@ -268,10 +278,13 @@ class PosixFolders:
             group=await look_up("group", permissions.group, gid),
         )
 
-    async def _run(self, script: str, error: str, names: Sequence[str] = ()) -> str:
+    async def _run(
+        self, script: str, error: str, names: Sequence[str] = (), *, in_use: bool = False
+    ) -> str:
         stdin = "".join(f"./{name}\0" for name in names).encode("utf-8", "surrogateescape")
         result = await self._ctx.exec(PROLOGUE + script, stdin=stdin, keep_bytes=_MAX_LISTING_BYTES)
-        expect(result, error, prefer=("./",))
+        if not (in_use and result.exit_code == 1 and _ONLY_VANISHED.fullmatch(result.stderr)):
+            expect(result, error, prefer=("./",))
         if result.truncated:
             raise ModuleError(f"{error}: it has too many files; sync its subfolders separately")
         return result.stdout.decode("utf-8", "surrogateescape")
@@ -316,7 +329,14 @@ class PosixFolders:
         return tree
 
 
-def _prune(globs: Sequence[Glob], other_folders: str = "") -> str:
+def _other_top_folders(names: Collection[str]) -> str:
+    """Return the arguments of find that keep it out of the top folders, except for these."""
+    globs = sorted({re.sub(r"[^A-Za-z0-9 ._-]+", "*", name) for name in names})
+    tests = " ".join(f"! -iname {quote(glob)}" for glob in globs)
+    return f"-type d ! -path './*/*' {tests} -prune"
+
+
+def _prune(globs: Sequence[Glob], *other_folders: str) -> str:
     """Return the arguments of find that keep it out of excluded folders."""
 
     def any_of(*, folders_only: bool) -> str:
@@ -330,9 +350,7 @@ def _prune(globs: Sequence[Glob], other_folders: str = "") -> str:
     # The staged files are listed, since they need no more space.
     staging = f"./{STAGING_NAME}"
     entered = f"-name . -o -path {staging}"
-    folders = rf"-type d {any_of(folders_only=True)} -prune"
-    if other_folders:
-        folders += f" -o {other_folders}"
+    folders = " -o ".join([rf"-type d {any_of(folders_only=True)} -prune", *other_folders])
     return (
         rf"! -name . ! -path '{staging}*' {any_of(folders_only=False)} -prune {_NAME_ONLY} -o "
         rf"\( {entered} -o -path '{staging}*' -prune -o {folders} -o ! -name . \)"

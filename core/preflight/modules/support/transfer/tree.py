@@ -1,22 +1,15 @@
-"""Folder listings, exclude patterns, and the listing of a folder on the controller."""
+"""Folder listings, and the relative names in them."""
 
 from __future__ import annotations
 
-import itertools
-import os
-import stat
-import threading
-from collections.abc import Container, Iterable, Iterator, Sequence
-from pathlib import Path
+import re
+from collections.abc import Container, Iterable, Sequence
 from typing import Literal
 
 import msgspec
 
 from preflight.errors import ModuleError
-from preflight.interfaces.sources import DIGESTS
 from preflight.modules.support.transfer.excludes import Excludes
-from preflight.system import packed
-from preflight.system.threads import run_in_thread
 
 STAGING_NAME = ".preflight-partial"
 """The hidden folder in which files are assembled."""
@@ -37,7 +30,8 @@ class Entry(msgspec.Struct, kw_only=True, gc=False):
     """One entry of a folder. Links are not followed.
 
     ``signature`` changes whenever the content does, and is empty if the file is too new to tell.
-    ``identity`` is the part of it that survives a rename. ``sha256`` is filled in when needed.
+    ``identity`` is the part of it that survives a rename. ``sha256``, and where a ``link`` leads,
+    are filled in when needed.
     """
 
     kind: Kind
@@ -49,6 +43,7 @@ class Entry(msgspec.Struct, kw_only=True, gc=False):
     identity: str = ""
     signature: str = ""
     sha256: str = ""
+    link: str = ""
 
     @property
     def stamp(self) -> str:
@@ -60,6 +55,7 @@ class Tree(msgspec.Struct, kw_only=True):
     """The entries below the real path ``root``, by their relative names with forward slashes."""
 
     root: str
+    origin: str = ""  # the real path of a source on the controller, which may be a single file
     exists: bool = True
     entries: dict[str, Entry] = {}
     free_bytes: int | None = None
@@ -70,6 +66,11 @@ class Tree(msgspec.Struct, kw_only=True):
     mode: int = 0o755
     uid: str = ""
     unreadable: set[str] = set()  # folders whose entries are missing from the listing
+
+    @property
+    def has_links(self) -> bool:
+        """Whether symbolic links can be created in it."""
+        return self.naming not in ("fat", "windows")
 
     def nearest(self, name: str) -> str:
         """Return the name itself if it exists, or else its closest parent that does."""
@@ -96,16 +97,23 @@ def without_excluded(entries: dict[str, Entry], excludes: Excludes) -> dict[str,
 
 
 def kept_names(names: Iterable[str], dest: Tree, keep: Sequence[str]) -> set[str]:
-    """Return the names that ``dest`` already has and keeps, with those in its kept folders."""
+    """Return the names that ``dest`` keeps: those that it has, if they or a folder above match.
+
+    Nothing is added below a kept link or file, or in a kept folder that cannot be listed.
+    """
     kept: set[str] = set()
+    closed: set[str] = set()
     if not keep:
         return kept
     patterns = Excludes(keep)
     for name in sorted(names):
-        old = dest.entries.get(name)
-        if parent_of(name) in kept or (old and patterns.match(name, is_folder=old.kind != "file")):
-            kept.add(name)
-    return kept
+        old, parent = dest.entries.get(name), parent_of(name)
+        if parent in closed:
+            closed.add(name)
+        elif old and (parent in kept or patterns.match(name, is_folder=old.kind != "file")):
+            is_open = old.kind == "directory" and name not in dest.unreadable
+            (kept if is_open else closed).add(name)
+    return kept | closed
 
 
 def parent_of(name: str) -> str:
@@ -113,67 +121,13 @@ def parent_of(name: str) -> str:
     return name.rpartition("/")[0]
 
 
-def walk_source(
-    root: str, excludes: Excludes, prefix: str = ""
-) -> Iterator[tuple[str, os.stat_result]]:
-    """Yield the files and folders to copy from the controller. Blocks, and raises ``OSError``.
-
-    A link to a file counts as that file.
-    """
-    for entry in packed.scandir(os.path.join(root, prefix)):
-        name, is_folder = prefix + entry.name, entry.is_dir()
-        if excludes.match(name, is_folder=is_folder):
-            continue
-        if name.count("/") >= MAX_DEPTH:
-            top = os.path.join(root, name.partition("/")[0])
-            raise ModuleError(f"{top} is more than {MAX_DEPTH} folders deep: remove or exclude it")
-        status = packed.stat(entry.path)  # on Windows, entry.stat() lacks the file's identity
-        if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
-            raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
-        yield name, status
-        if is_folder:
-            yield from walk_source(root, excludes, f"{name}/")
+def without_dots(name: str) -> str:
+    return "/".join(part for part in name.split("/") if part not in ("", "."))
 
 
-_scan_lock = threading.Lock()
-_latest_scans: dict[tuple[str, ...], tuple[int, Tree]] = {}
-_tickets = itertools.count()
-
-
-async def scan_source(folder: Path, exclude: Sequence[str]) -> Tree:
-    """List and hash a folder on the controller. Raises ``OSError``; do not modify the result.
-
-    Callers share any scan that started after their call, so a fleet needs only a few.
-    """
-    key, ticket = (str(folder), *exclude), next(_tickets)
-
-    def scan() -> Tree:
-        with _scan_lock:
-            if key not in _latest_scans or _latest_scans[key][0] < ticket:
-                _latest_scans[key] = next(_tickets), _scan(folder, Excludes(exclude))
-            return _latest_scans[key][1]
-
-    return await run_in_thread(scan)
-
-
-def _scan(folder: Path, excludes: Excludes) -> Tree:
-    tree = Tree(root=os.path.realpath(folder))
-    for name, status in walk_source(str(folder), excludes):
-        if stat.S_ISDIR(status.st_mode):
-            tree.entries[name] = Entry(kind="directory")
-        else:
-            sha256 = DIGESTS.of(os.path.join(folder, *name.split("/")), status)
-            tree.entries[name] = Entry(
-                kind="file", size=status.st_size, mode=status.st_mode, sha256=sha256
-            )
-    DIGESTS.save()
-    return tree
-
-
-def unsupported_entry(path: str, kind: str) -> ModuleError:
-    """Return the error for something in a source that cannot be copied."""
-    # An app's build is a source too, and has no exclude.
-    fix = "remove it, or exclude it in a sync task"
-    if "link" in kind:
-        fix = "to keep links, pack the folder as a tar file; or " + fix
-    return ModuleError(f"{path} is a {kind}, which sync does not copy: {fix}")
+def stays_inside(name: str, link: str) -> bool:
+    """Return whether a link stays in the folder. A ``..`` after a name could follow a link out."""
+    parts = without_dots(link).split("/")
+    levels_up, depth = parts.count(".."), without_dots(name).count("/")
+    is_relative = bool(link) and not re.search(r"^/|[\x00-\x1f]", link)
+    return is_relative and levels_up <= depth and ".." not in parts[levels_up:]

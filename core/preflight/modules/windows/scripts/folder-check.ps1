@@ -1,4 +1,5 @@
 # List a folder recursively, without entering links or the folders that match a wildcard to skip.
+# If "only" has names, no other top folder is entered.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: missing
@@ -39,6 +40,12 @@ function Add-Entries([IO.DirectoryInfo]$Folder, [string]$Prefix) {
         $unreadable.Add($Prefix.TrimEnd('/'))
         return
     }
+    catch [IO.DirectoryNotFoundException] {
+        if (-not ($Prefix -and $Params.in_use)) {
+            throw
+        }
+        return
+    }
     foreach ($entry in $children) {
         $name = $Prefix + $entry.Name
         $isFolder = $entry -is [IO.DirectoryInfo]
@@ -49,6 +56,7 @@ function Add-Entries([IO.DirectoryInfo]$Folder, [string]$Prefix) {
         elseif ($isFolder) {
             $entries.Add("d 0 0 0 0 $name")
             $skip = (Test-Like $entry.Name $Params.skip_names) -or (Test-Like $name $Params.skip_paths)
+            $skip = $skip -or (-not $Prefix -and $Params.only -and $name -notin $Params.only)
             # The staged files are listed, since they need no more space.
             if (-not $skip -or $name -eq '.preflight-partial') {
                 Add-Entries $entry "$name/"

@@ -7,10 +7,11 @@ inputs:
   command: {type: string, default: "", description: "a program in the app's folder or the PATH, or a full path"}
   args: {default: [], description: the list of its arguments}
   environment: {default: {}, description: a map of environment variables}
-  build: {type: string, default: "", description: "a folder, zip file or tar file on the controller"}
+  build: {type: string, default: "", description: "a folder, zip file, tar file or single program on the controller"}
   strip_components: {type: int, default: 0, description: the number of leading folders to remove from an archive's names}
   folder: {type: string, default: "", description: 'the build''s place and the working directory; defaults to /opt/NAME or C:\Apps\NAME'}
-  keep: {default: [], description: "patterns for what a new build leaves alone, such as settings and logs"}
+  exclude: {default: [], description: patterns for what to leave out of the build}
+  keep: {default: [], description: "patterns for the build's files that the machine may edit, such as settings"}
   state:
     type: string
     default: running
@@ -75,7 +76,9 @@ tasks:
     sync: &build
       src: *source_folder
       dest: &folder "{{ folder or 'C:/Apps/' ~ name }}"
-      delete: true
+      build: true
+      # Python rewrites its cache, which would count as an edit of the build.
+      exclude: "{{ ['__MACOSX', '__pycache__'] + (exclude.split(',') | map('trim') | list if exclude is string else exclude) }}"
       keep: "{{ [keep] | flatten }}"
       app: "{{ name }}"
 
@@ -87,7 +90,6 @@ tasks:
       <<: *build
       src: *source_archive
       strip_components: "{{ strip_components }}"
-      exclude: [__MACOSX]
 
   - name: Let the app write to its folder
     when: [*installs, build != '']

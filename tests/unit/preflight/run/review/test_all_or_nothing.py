@@ -62,17 +62,17 @@ def whole_reports(result):
     return report(result, markdown_sink), text(result, verbose=True), "".join(finished)
 
 
-@pytest.mark.parametrize("exclude", [[], ["*.jpg"]])
-async def test_file_of_the_player_is_named_and_can_be_excluded(site, exclude):
+@pytest.mark.parametrize("keep", [[], ["*.jpg"]])
+async def test_file_of_the_player_is_named_and_can_be_kept(site, keep):
     site.write("films/old", "")
-    tasks = {"stop": run("touch stopped"), "films": sync("films", exclude=exclude)}
+    tasks = {"stop": run("touch stopped"), "films": sync("films", keep=keep)}
     review = await approved(site, tasks)
     thumbnail = site.write("films/thumb.jpg", "")
     applied = await site.run(review=review)
-    assert (applied.code, site.read("stopped")) == ((0, "") if exclude else (3, None))
-    if not exclude:
+    assert (applied.code, site.read("stopped")) == ((0, "") if keep else (3, None))
+    if not keep:
         assert applied.refusals["films"].startswith(f"{thumbnail} changed since the review")
-        assert "exclude" in applied.refusals["films"]
+        assert "keep" in applied.refusals["films"]
 
 
 @pytest.mark.parametrize("content", ["mine", "new"])

@@ -376,7 +376,7 @@ async def test_file_that_no_earlier_task_can_have_written_is_kept(site, name, co
     review = await approved(site, {"fetch": write("new/b"), "sync": sync})
     applied = await site.run(after("fetch", lambda: site.write(name, "mine")), review=review)
     assert (applied.code, site.read(name)) == (code, "mine")
-    assert ("exclude" in applied.tasks["sync"].error) == (code == 3)
+    assert ("keep" in applied.tasks["sync"].error) == (code == 3)
 
 
 @pytest.mark.parametrize(("params", "code"), [({}, 0), ({"mode": "0755"}, 3)])

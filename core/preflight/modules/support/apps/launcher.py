@@ -8,16 +8,20 @@ that is not set up yet is not running, so its files can arrive first.
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import AsyncGenerator, Collection
 from contextlib import asynccontextmanager, suppress
+from shlex import quote
 from typing import Annotated
 from urllib.parse import unquote
 
+import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
+from preflight.modules.support.apps.records import app_record, read_record
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.script_output import error_summary, expect
 from preflight.modules.support.transfer.folders import Commit
@@ -56,39 +60,65 @@ async def app_closed(name: str | None, ctx: TaskContext) -> AsyncGenerator[None]
 
 async def expect_program(
     name: str, dest: Tree, steps: Commit, links: Collection[str], ctx: TaskContext
-) -> None:
-    """Refuse to delete the running build for one without the app's command.
+) -> str:
+    """Return the app's program if it is in ``dest``. Refuse to delete it for a build without one.
 
     ``links`` are the names of the new build's links. A folder that has files but no app gets a
     warning, since the name may be misspelt.
     """
     if not dest.entries:
-        return
+        return ""
     result = await _launcher("program", name, ctx)
     if reason := _why_missing(name, result):
         ctx.warn(f"no app is closed while {dest.root} changes: {reason}")
-        return
+        return ""
     expect(result, f"cannot inspect the app {name}")
-    if not steps.removals:
-        return
     path = unquote(result.text.strip()) if is_windows(ctx) else result.text.strip()
 
     def key(text: str) -> str:
         return text.replace("\\", "/").lower() if dest.naming != "posix" else text
 
     if not key(path).startswith(key(f"{dest.root}/")):
-        return
+        return ""
     program = path[len(dest.root) + 1 :]
     remaining = dest.entries.keys() - {*steps.obstacles, *steps.removals}
     names = {key(entry) for entry in (*remaining, *steps.moves, *links)}
     suffixes = ("", ".exe", ".cmd", ".bat") if dest.naming == "windows" else ("",)
-    if any(key(program) + suffix in names for suffix in suffixes):
-        return
+    if not steps.removals or any(key(program) + suffix in names for suffix in suffixes):
+        return program
     # The listing does not show what is in a kept folder or behind a link.
     unlisted = names - {parent_of(entry) for entry in names}
     if not any(key(program).startswith(f"{entry}/") for entry in unlisted):
         fix = "correct command, or raise strip_components if an archive has a top folder"
         raise ModuleError(f"the new build has no {program}, so the old one stays: {fix}")
+    return program
+
+
+async def expect_startable(program: str, staged: str, ctx: TaskContext) -> None:
+    """Refuse a script whose first line names an interpreter that ends in a carriage return."""
+    if is_windows(ctx):
+        return
+    start = await ctx.exec(f"dd if={quote(staged)} bs=256 count=1", short=True)
+    if re.match(rb"#![^\n]*\r", start.stdout):
+        problem = f"{program} has Windows line endings, so the old build stays"
+        raise ModuleError(f"{problem}: save it with LF")
+
+
+class _Settings(msgspec.Struct):
+    folder: str = ""
+
+
+async def app_folder(name: str, dest: Tree, ctx: TaskContext) -> str:
+    """Return the folder of an app with forward slashes, or nothing if it is not set up."""
+    if not is_windows(ctx):
+        settings = quote(app_record(dest, name, "next/settings"))
+        script = f'folder=; . {settings} && [ -n "$folder" ] && cd -P "$folder" && printf %s "$PWD"'
+        return (await ctx.exec(f"({script})", short=True)).text
+    data = await read_record(app_record(dest, name, "next/settings.json"), ctx)
+    try:
+        return msgspec.json.decode(data, type=_Settings).folder.replace("\\", "/").rstrip("/")
+    except msgspec.DecodeError:
+        return ""
 
 
 async def _run_launcher(verb: str, name: str, ctx: TaskContext) -> ExecResult:

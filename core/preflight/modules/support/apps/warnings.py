@@ -1,0 +1,53 @@
+"""What the operator should know about an update of an app's folder."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from preflight.modules.support.apps.manifest import Manifest
+from preflight.modules.support.transfer.goal import Goal, Items
+from preflight.modules.support.transfer.plan import SyncPlan
+from preflight.modules.support.transfer.tree import Tree, parent_of, stays_inside, without_excluded
+
+_MAX_NAMED = 10
+
+
+def saving_warning(verb: str, names: Sequence[str], folder: str) -> str:
+    return (
+        f"files that were written on the target {verb} to {folder}: {_some(names)}; "
+        "list in keep those that should stay"
+    )
+
+
+def build_warnings(
+    goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan
+) -> Iterator[str]:
+    """Yield what is only worth saying before the first deploy, or before a link is created."""
+    if not installed.entries and (unknown := _unknown_in_copy(goal, dest, items)):
+        yield (
+            f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
+            "delete those that are left from an older build"
+        )
+    if outside := [name for name, link in plan.links.items() if not stays_inside(name, link)]:
+        yield (
+            f"links lead out of the build: {_some(outside)}; "
+            f"the target must have what they name, such as {plan.links[outside[0]]}"
+        )
+
+
+def _unknown_in_copy(goal: Goal, dest: Tree, items: Items) -> list[str]:
+    """A folder with none of the build's files is no copy of it: other tasks have come first."""
+    entries = without_excluded(dest.entries, goal.spared)
+    if not any(entry.kind == "file" and name in items for name, entry in entries.items()):
+        return []
+    folders = {"", *(name for name, item in items.items() if item.entry.kind == "directory")}
+    return [
+        f"{name}/" if entry.kind == "directory" else name
+        for name, entry in entries.items()
+        if name not in items and parent_of(name) in folders
+    ]
+
+
+def _some(names: Sequence[str]) -> str:
+    more = f" and {len(names) - _MAX_NAMED} more" if len(names) > _MAX_NAMED else ""
+    return ", ".join(repr(f"/{name}") for name in names[:_MAX_NAMED]) + more

@@ -1,0 +1,178 @@
+"""Compare a folder on the target with the goal of a ``sync`` or ``archive``. Writes nothing.
+
+A task treats the entries that its source lacks in one of three ways. A plain copy leaves them, a
+mirror (``delete``) removes them, and a build removes those that an earlier build has brought.
+"""
+
+from __future__ import annotations
+
+import stat
+from collections.abc import Collection
+from typing import NamedTuple
+
+from preflight.errors import TargetError
+from preflight.interfaces.module import TaskContext
+from preflight.modules.support.apps.manifest import Manifest, manifest_from_stamps, read_manifest
+from preflight.modules.support.apps.saved import plan_saving
+from preflight.modules.support.apps.stamps import stamped_files
+from preflight.modules.support.apps.warnings import build_warnings, saving_warning
+from preflight.modules.support.base import Diff
+from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.folders import Commit
+from preflight.modules.support.transfer.goal import Goal, Items
+from preflight.modules.support.transfer.hashing import fill_digests
+from preflight.modules.support.transfer.links import fill_links
+from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
+from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.staging import expect_space, folders_of
+from preflight.modules.support.transfer.tree import Tree, kept_names
+
+
+class BuildState(NamedTuple):
+    """The manifests before and after the update, and what is as ``installed`` lists it."""
+
+    installed: Manifest
+    wanted: Manifest
+    unedited: set[str]
+
+
+class Comparison(NamedTuple):
+    """The ``plan`` that takes ``dest`` to the ``goal``. ``permissions`` has numeric IDs."""
+
+    goal: Goal
+    dest: Tree
+    permissions: Permissions
+    plan: SyncPlan
+    build: BuildState | None
+
+    @property
+    def installed(self) -> Manifest | None:
+        return self.build.installed if self.build else None
+
+    def diff(self, message: str, *, reusable: bool) -> Diff:
+        """Return the plan's changes; raise if the folder is read-only or the disk is full."""
+        path, plan = self.goal.path, self.plan
+        if not (changes := plan.changes()):
+            return Diff()
+        if not self.dest.writable:
+            raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
+        expect_space(path, plan.needed_bytes, self.dest.free_bytes)
+        return Diff(
+            changes=changes,
+            essential=plan.essential_changes(),
+            stamps=plan.stamps,
+            message=message,
+            reusable=reusable,
+        )
+
+    async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:
+        """Return what was written on the target, among all that ``steps`` replace or delete."""
+        dest, names = self.dest, files_at_risk(self.dest, steps)
+        if self.build is None:
+            return sorted(set(names) - await stamped_files(dest, ctx)) if names else []
+        if dest.has_links:
+            gone = {*steps.obstacles, *steps.removals, *self.plan.links} & dest.entries.keys()
+            names += [name for name in gone if dest.entries[name].kind == "link"]
+        return sorted(set(names) - self.build.unedited)
+
+
+async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = None) -> Tree:
+    """List the folder, without entering those in it that cannot matter. They may be huge."""
+    folders: list[str] = []
+    names: list[str] = []
+    if goal.lists_by_source:
+        items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
+        folders = [name for name, item in items.items() if item.entry.kind == "directory"]
+        names = [*items, *(installed.entries if installed else ())]
+    unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, folders)]
+    only = {name for name in names if "/" not in name} if goal.build else None
+    excludes = Excludes([*goal.ignored, *unlisted])
+    return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
+
+
+def _matches_any(pattern: str, folders: Collection[str]) -> bool:
+    patterns = Excludes([pattern])
+    return any(patterns.match(folder, is_folder=True) for folder in folders)
+
+
+async def inspect_folder(
+    goal: Goal, dest: Tree, permissions: Permissions, ctx: TaskContext
+) -> Comparison:
+    """Make the first comparison of a task, with its warnings, given :func:`scan_dest`'s listing."""
+    permissions = await PosixFolders(ctx).numeric(permissions)
+    installed = None
+    if goal.app and goal.build:
+        dest, installed = await _find_installed(goal, goal.app, dest, ctx)
+    found = await compare(goal, dest, permissions, installed, ctx)
+    if installed:
+        for warning in build_warnings(goal, dest, goal.select(dest), installed, found.plan):
+            ctx.warn(warning)
+    elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
+        ctx.warn(f"the app cannot write to {dest.root}: give it to the app's account with chown -R")
+    if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
+        saving = await plan_saving(goal, dest, edits, ctx)
+        ctx.warn(saving_warning("would move", edits, saving.root))
+    return found
+
+
+def _is_closed_to(uid: str, dest: Tree) -> bool:
+    return dest.exists and dest.uid != uid and not dest.mode & (stat.S_IWGRP | stat.S_IWOTH)
+
+
+async def _find_installed(
+    goal: Goal, app: str, dest: Tree, ctx: TaskContext
+) -> tuple[Tree, Manifest]:
+    """Return the manifest of the folder, with a listing that covers its entries too."""
+    installed = await read_manifest(dest, app, ctx)
+    if installed is None:
+        whole = dest
+        if dest.entries:
+            whole = await folders_of(ctx).scan(goal.path, goal.spared, in_use=True)
+        installed = await manifest_from_stamps(whole, goal.select(whole), ctx)
+    if dest.entries and not installed.entries.keys() <= dest.entries.keys():
+        dest = await scan_dest(goal, ctx, installed)
+    return dest, installed
+
+
+async def compare(
+    goal: Goal, dest: Tree, permissions: Permissions, installed: Manifest | None, ctx: TaskContext
+) -> Comparison:
+    """Plan the update. ``installed`` is the manifest of the folder if the goal is a build."""
+    all_items = goal.select(dest)
+    items = _without_kept(all_items, goal, dest)
+    owned = installed.found_in(dest) if installed else {}
+    same_size = [
+        name
+        for name, item in items.items()
+        if item.entry.kind == "file"
+        and (old := dest.entries.get(name))
+        and old.size == item.entry.size
+    ]
+    await fill_digests(dest, same_size, ctx)
+    links = [name for name, item in items.items() if item.entry.kind == "link"]
+    await fill_links(dest, dict.fromkeys([*links, *owned]), ctx)
+
+    plan, build = SyncPlan(goal.path, dest, permissions), None
+    if installed:
+        unedited = await installed.unedited_in(dest, ctx)
+        build = BuildState(installed, Manifest.of(goal, all_items), unedited)
+        plan.treat_as_build(owned, unedited, is_recorded=installed == build.wanted)
+    for name, item in items.items():
+        plan.add(name, *item)
+    plan.finish(goal.spared, delete=goal.delete or bool(build))
+    plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
+    return Comparison(goal, dest, permissions, plan, build)
+
+
+def _without_kept(items: Items, goal: Goal, dest: Tree) -> Items:
+    """A build's kept folders remain, so that they get their owner and the app can write there."""
+    kept = kept_names(items, dest, goal.keep)
+    if goal.build:
+        kept -= {
+            name
+            for name in kept & dest.entries.keys()
+            if items[name].entry.kind == dest.entries[name].kind == "directory"
+        }
+    return {name: item for name, item in items.items() if name not in kept}

@@ -1,0 +1,114 @@
+"""Carry out the plan of a ``sync`` or ``archive``: stage the files, swap them, and compare again.
+
+An app runs during the upload, and is closed only for the swap.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import NamedTuple
+
+from preflight.interfaces.module import TaskContext
+from preflight.modules.support.apps.launcher import app_closed, expect_program, expect_startable
+from preflight.modules.support.apps.manifest import write_entries, write_manifest
+from preflight.modules.support.apps.saved import Saving, plan_saving
+from preflight.modules.support.apps.stamps import write_stamps
+from preflight.modules.support.apps.warnings import saving_warning
+from preflight.modules.support.folder_comparison import Comparison, compare, scan_dest
+from preflight.modules.support.transfer.links import create_links
+from preflight.modules.support.transfer.plan import SyncPlan
+from preflight.modules.support.transfer.staging import folders_of
+from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
+
+Stage = Callable[[Comparison], Awaitable[Tree]]
+"""Brings the plan's files into the staging folder, verifies them, and returns its listing."""
+
+
+class Updated(NamedTuple):
+    after: Comparison
+    summary: str
+
+
+async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
+    goal, build, saving = found.goal, found.build, None
+    staged = await _upload(found, stage, ctx)
+    app = goal.app if found.plan.changes_content else None
+    if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
+        found.plan.expect_unedited(await scan_dest(goal, ctx))
+    if app and build:
+        await write_entries(found.dest, build.installed.together_with(build.wanted), ctx)
+
+    async with app_closed(app, ctx):
+        if app and found.dest.exists:  # it may have written files since the check
+            dest = await scan_dest(goal, ctx, found.installed)
+            now = await compare(goal, dest, found.permissions, found.installed, ctx)
+            if ctx.review.is_enforced:  # which allows only the changes that it has shown
+                found.plan.limit_removals(now.plan)
+            else:
+                if now.plan.files != found.plan.files:
+                    staged = await stage(now)
+                found = now
+            saving = await _save_edits(now, found.plan, ctx)
+        await _commit(found, ctx)
+        dest = await scan_dest(goal, ctx)
+
+    for warning in found.plan.owner_warnings(dest):
+        ctx.warn(warning)
+    if saving and saving.outdated:
+        await folders_of(ctx).discard(saving.root, saving.outdated)
+    _carry_over_digests(found, staged, dest)
+    return Updated(await _record(found, dest, ctx), found.plan.summary())
+
+
+async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
+    """Stage the files. Raise if the app could not start from them."""
+    app, dest, plan = found.goal.app, found.dest, found.plan
+    program = await expect_program(app, dest, plan.steps, plan.links, ctx) if app else ""
+    if not dest.exists:
+        await found.permissions.create_parents(dest.root, ctx)
+    staged = await stage(found)
+    if part := plan.steps.moves.get(program):
+        await expect_startable(program, f"{staged.root}/{part}", ctx)
+    return staged
+
+
+async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Saving | None:
+    """Make ``plan`` save what was written on the target, and tell the user where."""
+    plan.steps.saves = await now.edits_at_risk(plan.steps, ctx)
+    if not plan.steps.saves:
+        return None
+    saving = await plan_saving(now.goal, now.dest, plan.steps.saves, ctx)
+    plan.steps.save_folder = saving.folder
+    ctx.warn(saving_warning("move", plan.steps.saves, saving.root))
+    return saving
+
+
+async def _commit(found: Comparison, ctx: TaskContext) -> None:
+    plan = found.plan
+    plan.steps.keep_staging = bool(plan.links)
+    await folders_of(ctx).commit(found.dest, plan.steps)
+    if plan.links:
+        await create_links(found.dest.root, plan.links, found.permissions, ctx)
+        await folders_of(ctx).discard(found.dest.root, [STAGING_NAME])
+
+
+def _carry_over_digests(before: Comparison, staged: Tree, dest: Tree) -> None:
+    """Avoid reading a second time the files that were just verified, or have not changed."""
+    verified = {part.name: sha256 for part, sha256 in before.plan.files.items()}
+    for name, entry in dest.entries.items():
+        part, old = before.plan.steps.moves.get(name), before.dest.entries.get(name)
+        if part is not None and entry.identity == staged.entries[part].identity:
+            entry.sha256 = verified[part]
+        elif old is not None and old.signature and old.signature == entry.signature:
+            entry.sha256 = old.sha256
+
+
+async def _record(before: Comparison, dest: Tree, ctx: TaskContext) -> Comparison:
+    """Note on the target which files an app has received, and return the new comparison."""
+    goal, wanted = before.goal, before.build.wanted if before.build else None
+    after = await compare(goal, dest, before.permissions, wanted, ctx)
+    if goal.app and wanted:
+        await write_manifest(dest, goal.app, wanted, ctx)
+    elif goal.app and before.plan.changes_content:
+        await write_stamps(dest, after.plan.matching_files, ctx)
+    return after

@@ -1,0 +1,51 @@
+"""What ``sync`` or ``archive`` wants a folder to hold, whatever its source is."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.tree import Entry, Tree
+
+
+class Item(NamedTuple):
+    """An entry of the source, and where it is read. ``new_mode`` replaces the default mode."""
+
+    entry: Entry
+    source: str
+    new_mode: int | None = None
+
+
+Items = dict[str, Item]
+"""A source's entries, parents first, by their names as the target spells them."""
+
+
+class Goal(NamedTuple):
+    """``path`` is the folder as the task names it. ``select`` fits the source to a listing of it.
+
+    ``build`` is the name of the source if that is the build of ``app``, and otherwise empty.
+    """
+
+    path: str
+    select: Callable[[Tree], Items]
+    exclude: Sequence[str]
+    keep: Sequence[str]
+    delete: bool
+    app: str | None
+    build: str
+
+    @property
+    def lists_by_source(self) -> bool:
+        """Whether it takes the source's names to decide which subfolders are listed."""
+        return bool(self.keep or self.build)
+
+    @property
+    def ignored(self) -> Sequence[str]:
+        """The patterns for what is not even listed. A build simply lacks its excluded files."""
+        return () if self.build else self.exclude
+
+    @property
+    def spared(self) -> Excludes:
+        """What is never replaced or deleted."""
+        return Excludes([*self.ignored, *self.keep])

@@ -1,0 +1,276 @@
+"""A build owns the files that it brought. ``test_linux_app.py`` adds the real launcher."""
+
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from preflight.errors import ModuleError
+from preflight.modules.support.apps import records
+from tests.support.build_histories import check_history, files_in
+from tests.support.folders import describe_tree, read_tree, write_tree
+from tests.support.modules import workbench
+from tests.support.stub_programs import write_program
+
+as_root = pytest.mark.skipif(os.getuid() != 0, reason="changing owners needs root")
+SEEDS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "4"))
+
+
+class App:
+    def __init__(self, bench):
+        self.bench, self.folder = bench, bench.folder
+        self.dest, self.saved = self.folder / "show", self.folder / "show.saved"
+        self.task = {"dest": str(self.dest), "app": "show"}
+        self.warnings = []
+        bench.change_context(on_warning=self.warnings.append)
+        (self.folder / "calls").touch()
+        self.program(
+            "preflight-app",
+            f'echo "$1" >>{self.folder}/calls; [ "$1" != program ] || echo {self.dest}/start',
+        )
+
+    def program(self, name, script):
+        write_program(self.folder / "bin" / name, script)
+
+    def calls(self):
+        return [verb for verb in (self.folder / "calls").read_text().split() if verb != "program"]
+
+    def build(self, files):
+        shutil.rmtree(self.folder / "build", ignore_errors=True)
+        return write_tree(self.folder / "build", {"start": b"go", **files})
+
+    async def deploy(self, module="sync", **args):
+        self.warnings.clear()
+        args = {**self.task, "src": "build", "build": True, **args}
+        await self.bench.apply(module, **args)
+        assert not (await self.bench.check(module, **args)).needs_change
+
+
+@pytest.fixture
+async def app(tmp_path, monkeypatch):
+    monkeypatch.setattr(records, "POSIX_FOLDER", str(tmp_path / "etc"))
+    monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
+    async with workbench(tmp_path) as bench:
+        yield App(bench)
+
+
+@pytest.mark.parametrize("seed", range(SEEDS))
+async def test_build_is_exact_and_nothing_else_is_changed_or_lost(app, seed):
+    def restarts():
+        return app.calls().count("hold")
+
+    await check_history(seed, app.bench, app.folder, app.dest, app.task, restarts)
+
+
+async def test_copy_made_by_hand_is_adopted_with_one_warning_and_no_restart(app):
+    shutil.copytree(app.build({"old.dll": b"1"}), app.dest)
+    write_tree(app.dest, {"films/a": b"1", "notes": b"1"})
+    await app.deploy()
+    assert app.calls() == []
+    (warning,) = app.warnings
+    assert "they stay: '/films/', '/notes';" in warning
+    assert (app.folder / "etc/apps/show/build").read_text().startswith("build ")
+    app.build({})
+    await app.deploy()
+    assert (set(files_in(app.dest)), app.warnings) == ({"start", "films/a", "notes"}, [])
+
+
+async def test_folder_of_release_0_5_is_taken_over_without_a_loss(app):
+    def digest(text):
+        return hashlib.sha256(ascii(text).encode()).hexdigest()[:16]
+
+    old = {"start": b"old", "gone/old.dll": b"1", "scores": b"0", "settings": b"0"}
+    write_tree(app.dest, old)
+    stamps = subprocess.check_output(["stat", "-c%s %.9Y %n", *old], cwd=app.dest, text=True)
+    lines = "\n".join(map(digest, stamps.splitlines()))
+    write_tree(app.folder / "etc", {f"{digest(str(app.dest))}.manifest": lines.encode()})
+    write_tree(app.dest, {"scores": b"99", "settings": b"mine", "save": b"1"})
+    app.build({"settings": b"1"})
+    await app.deploy()
+    assert read_tree(app.dest) == {"start": b"go", "settings": b"1", "scores": b"99", "save": b"1"}
+    assert list(files_in(app.saved).values()) == [b"mine"]
+
+
+async def test_content_that_came_first_is_not_taken_for_an_old_build(app):
+    write_tree(app.folder / "content", {"film": b"1"})
+    await app.deploy(src="content", build=False)
+    app.build({})
+    await app.deploy()
+    assert (set(files_in(app.dest)), app.warnings) == ({"start", "film"}, [])
+
+
+async def test_saved_keeps_the_first_and_the_last_three_copies_of_each_file(app):
+    app.build({"data/log": b"", "calibration": b""})
+    write_tree(app.saved, {f"2026120{day}-120000-ab12/data/log": b"0.5.0" for day in range(5)})
+    await app.deploy()
+    for day in range(7):
+        write_tree(
+            app.dest, {"data/log": b"%d" % day} | ({"calibration": b"c"} if day == 1 else {})
+        )
+        await app.deploy()
+    assert sorted(files_in(app.saved).values()) == [b"0", *[b"0.5.0"] * 5, b"4", b"5", b"6", b"c"]
+    assert all(any(path.iterdir()) for path in app.saved.rglob("*") if path.is_dir())
+
+
+async def test_mirror_inside_the_apps_folder_saves_only_edits_and_outside_of_it(app):
+    write_tree(app.folder, {"etc/apps/show/next/settings": f"folder={app.dest}".encode()})
+    mirror = {"dest": f"{app.dest}/content", "build": False, "delete": True}
+    app.build({"film": b"1", "list": b"1"})
+    await app.deploy(**mirror)
+    write_tree(app.dest, {"content/list": b"edit"})
+    app.build({})
+    await app.deploy(**mirror)
+    assert files_in(app.dest) == {"content/start": b"go"}
+    assert [files_in(folder) for folder in app.saved.iterdir()] == [{"content/list": b"edit"}]
+
+
+async def test_failed_swap_releases_the_app_and_going_back_is_exact(app):
+    app.build({"b": b"1"})
+    await app.deploy()
+    app.build({"a/new": b"2", "b": b"2", "z": b"2"})
+    app.program("mv", '[ "$3" != ./z ] || { echo I/O error >&2; exit 1; }; exec /bin/mv "$@"')
+    with pytest.raises(ModuleError, match="I/O error"):
+        await app.deploy()
+    assert app.calls()[-2:] == ["hold", "release"]
+    assert (app.dest / "a/new").exists()
+    first = app.build({"b": b"1"})
+    await app.deploy()
+    assert (read_tree(app.dest), app.saved.exists()) == (read_tree(first), False)
+
+
+async def test_damaged_manifest_loses_nothing(app):
+    app.build({"old": b"1"})
+    await app.deploy()
+    (manifest,) = app.folder.glob("etc/*.gz")
+    manifest.write_bytes(manifest.read_bytes()[:20])
+    app.build({})
+    await app.deploy()
+    assert "they stay: '/old'" in app.warnings[0]
+    assert (app.dest / "old").exists()
+
+
+async def test_script_with_crlf_is_refused_before_the_swap(app):
+    app.build({})
+    await app.deploy()
+    app.build({"start": b"#!/bin/sh\r\nexec show\r\n"})
+    with pytest.raises(ModuleError, match="start has Windows line endings"):
+        await app.deploy()
+    assert ((app.dest / "start").read_bytes(), app.calls()) == (b"go", ["hold", "renew"])
+
+
+@pytest.mark.parametrize("module", ["sync", "archive"])
+async def test_links_arrive_change_and_go(app, module):
+    async def deploy(build):
+        source = build if module == "sync" else shutil.make_archive(build, "tar", build)
+        await app.deploy(module, src=str(source))
+        assert describe_tree(app.dest) == describe_tree(build)
+
+    build = app.build({"lib/1/cli": b"1", "bin": None})
+    (build / "bin/cli").symlink_to("../lib/1/cli")
+    (build / "current").symlink_to("lib/1")
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", build / "venv"], check=True)
+    await deploy(build)
+    assert "links lead out of the build: '/venv/bin/python" in app.warnings[0]
+    subprocess.run([app.dest / "venv/bin/python", "-c", "import json"], check=True)
+    build = app.build({"lib/2/cli": b"2", "bin/cli": b"2"})
+    (build / "current").symlink_to("lib/2")
+    await deploy(build)
+    assert not app.saved.exists()
+
+
+async def test_link_to_a_file_that_the_target_would_lack_becomes_a_copy(app):
+    write_tree(app.folder, {"assets/film": b"film"})
+    build = app.build({".git/annex/1": b"sound"})
+    (build / "film").symlink_to("../assets/film")
+    (build / "sound").symlink_to(".git/annex/1")
+    await app.deploy()
+    assert files_in(app.dest) == {"start": b"go", "film": b"film", "sound": b"sound"}
+    assert not (app.dest / "film").is_symlink()
+
+
+async def test_link_of_the_machine_is_kept_or_saved_but_never_followed(app):
+    disk = write_tree(app.folder / "disk", {"film": b"1"})
+    app.dest.mkdir()
+    (app.dest / "media").symlink_to(disk)
+    app.build({"media/film": b"sample", "media/new": b""})
+    await app.deploy(keep=["/media/"])
+    assert (app.dest / "media").is_symlink()
+    await app.deploy()
+    assert [link.readlink() for link in app.saved.glob("*/media")] == [disk]
+    assert read_tree(disk) == {"film": b"1"}
+
+
+async def test_excluded_files_are_no_part_of_the_build(app):
+    app.build({"debug/a.pdb": b"1", "a": b"0", "b": b"0"})
+    await app.deploy()
+    mine = {"mine.pdb": b"1", "a": b"1", "b": b"1"}
+    write_tree(app.dest, mine)
+    await app.deploy(exclude=["*.pdb"], keep=["a, /b"])
+    assert files_in(app.dest) == {"start": b"go", **mine}
+
+
+async def test_single_file_replaces_the_one_before(app):
+    app.program("preflight-app", "true")
+    for name in ("show-1.jar", "show-2.jar"):
+        (app.folder / name).write_bytes(b"PK")
+        await app.deploy(src=name)
+        assert read_tree(app.dest) == {name: b"PK"}
+
+
+async def test_files_that_come_and_go_do_not_fail_a_check(app):
+    app.build({})
+    await app.deploy()
+    write_tree(app.dest, {"frame.tmp": b"", "photos/1": b""})
+    vanish = f'case $* in *frame.tmp*) rm {app.dest}/frame.tmp;; esac; stat "$@"; code=$?'
+    again = f'touch {app.dest}/frame.tmp; echo "$*" >>{app.folder}/listed; exit $code'
+    app.program("stat", f"PATH={os.defpath}; {vanish}; {again}")
+    await app.deploy()
+    listed = (app.folder / "listed").read_text()
+    assert ("frame.tmp" in listed, "photos/1" in listed) == (True, False)
+
+
+@as_root
+async def test_folder_goes_to_the_account_and_foreign_files_keep_their_owner(app):
+    write_tree(app.dest, {"config/machine.json": b"{}"})
+    app.build({"config/audio.json": b"{}"})
+    await app.deploy(owner="1234", keep=["/config/"])
+    paths = (app.dest, *app.dest.rglob("*"))
+    assert [path.name for path in paths if path.stat().st_uid != 1234] == ["machine.json"]
+
+
+@as_root
+async def test_setuid_helper_stays_so_but_the_app_cannot_pass_that_on(app):
+    def setuid_root():
+        files = {path.name: path.stat() for path in app.dest.iterdir()}
+        return [name for name, it in files.items() if (it.st_uid, it.st_mode) == (0, 0o104755)]
+
+    app.build({"sandbox": b"1"})
+    await app.deploy(owner="1234")
+    os.chown(app.dest / "sandbox", 0, 0)
+    (app.dest / "sandbox").chmod(0o4755)
+    for version in (b"1", b"2"):
+        app.build({"sandbox": version})
+        await app.deploy(owner="1234")
+        assert setuid_root() == ["sandbox"]
+    (app.dest / "sandbox").rename(app.dest / "start")
+    await app.deploy(owner="1234")
+    assert setuid_root() == []
+
+
+@pytest.mark.parametrize(
+    ("args", "message"),
+    [
+        ({"app": None}, "build needs app"),
+        ({"delete": True}, "cannot be combined with delete"),
+        ({"src": "biuld"}, "cannot read src 'biuld'"),
+        ({"exclude": ["*"]}, "has no files"),
+    ],
+)
+async def test_bad_input_changes_nothing(app, args, message):
+    app.build({})
+    with pytest.raises(ModuleError, match=message):
+        await app.deploy(**args)
+    assert not app.dest.exists()
