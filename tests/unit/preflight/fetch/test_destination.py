@@ -1,6 +1,6 @@
 import pytest
 
-from preflight.fetch.destination import local_name
+from preflight.fetch.destination import Destination, local_name
 
 
 @pytest.mark.parametrize(
@@ -18,3 +18,8 @@ from preflight.fetch.destination import local_name
 def test_name_stays_one_plain_name(name, on_posix, on_windows):
     assert local_name(name, windows=False) == on_posix
     assert local_name(name, windows=True) == on_windows
+
+
+def test_names_from_a_target_cannot_leave_its_folder(tmp_path):
+    path = Destination(tmp_path).path("hall/1", ["..", "/etc"])
+    assert path == tmp_path / "hall%2F1" / local_name("..") / "%2Fetc"

@@ -169,6 +169,8 @@ class Fleet:
         name = ctx.target.name
         self.calls[name, ctx.task] += 1
         if not ctx.task.startswith("health:"):
+            if self.is_(name, "check fails once") and self.calls[name, ctx.task] == 1:
+                raise ModuleError("busy")
             return CheckResult(needs_change=not self.is_(name, "converged"))
         self.checks[name] += name in self.changed
         symptom = self.kinds.get(name, "") if self.checks[name] else ""
@@ -280,6 +282,18 @@ async def test_targets_in_order_are_checked_once_and_do_not_soak(project):
 async def test_unproved_content_breaks_one_target_whatever_the_limit(project, kind, waves):
     fleet = Fleet(project, waves, dict.fromkeys(NAMES, kind), max_failed=3)
     assert (await fleet.run(), len(fleet.changed), fleet.states) == (1, 1, ["halted"])
+
+
+async def test_an_ignored_failure_of_the_first_check_is_not_up_to_date(project):
+    fleet = Fleet(project, "1", {"k0": "check fails once"}, count=1, task={"ignore_errors": True})
+    assert (await fleet.run(), fleet.changed) == (0, ["k0"])
+
+
+@pytest.mark.parametrize("passed", [{}, {"health:look": "the digest of other values"}])
+async def test_a_check_that_was_edited_since_it_passed_has_new_values(project, passed):
+    fleet = Fleet(project, "1", {"k0": "was blank"}, count=1, plan={"passed_checks": passed})
+    await fleet.run()
+    assert fleet.recorder.of(HealthChecked)[0].checks[0].is_new == bool(passed)
 
 
 async def test_a_variable_of_a_health_check_needs_proof(project):
