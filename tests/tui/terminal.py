@@ -141,6 +141,14 @@ class Tmux:
         return self._command("capture-pane", "-p")
 
     @property
+    def text_with_history(self) -> str:
+        """The visible text, after that which has scrolled away."""
+        return self._command("capture-pane", "-p", "-S", "-")
+
+    def resize(self, width: int, height: int) -> None:
+        self._command("resize-window", "-x", str(width), "-y", str(height))
+
+    @property
     def title(self) -> str:
         """The window title."""
         return self._command("display-message", "-p", "#{pane_title}").rstrip("\n")

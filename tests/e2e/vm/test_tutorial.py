@@ -9,6 +9,7 @@ import pytest
 from tests.support import pages
 from tests.support.command import RunningCommand
 from tests.support.labs import require_lab
+from tests.support.on_terminal import on_terminal
 from tests.support.qemu import TIMEOUT_S, VirtualMachine
 
 pytestmark = [pytest.mark.xdist_group("vm"), pytest.mark.timeout(2 * TIMEOUT_S)]
@@ -37,11 +38,9 @@ def test_each_step_prints_what_the_page_shows(tmp_path):
                     file.write(block.replace("192.0.2.10", address))
                 continue
             command, _, shown = block.removeprefix("$ preflight ").partition("\n")
-            with RunningCommand(tmp_path, shlex.split(command)) as process:
-                outcome = process.end()
-            assert outcome.code == 0, outcome.out + outcome.err
-            output = outcome.out.replace(f"127.0.0.1:{vm.port}", "192.0.2.10") + "\n"
-            output = re.sub(r"(?m)^still running after .*\n", "", output)  # only on a slow machine
+            outcome = on_terminal(tmp_path, *shlex.split(command))
+            assert outcome.code == 0, outcome.out
+            output = outcome.out.replace(f"127.0.0.1:{vm.port}", "192.0.2.10")
             assert re.fullmatch(pages.pattern_of(shown), output), output
         assert vm.run("cat /srv/kiosk/index.html") == "<h1>Welcome to the lobby</h1>"
         vm.run("systemctl daemon-reload && systemctl restart getty@tty1")

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 
 from preflight.events import Change
+from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences, UserTask
@@ -17,6 +19,7 @@ _MAX_LINES = 12  # of one task
 _MAX_PATHS = 6
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
 _MAX_LINE_CHARS = 300
+_ATTRIBUTE = re.compile(r" \((mode|owner|group)\)$")
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
 
@@ -36,7 +39,7 @@ class ChangeText:
         for task in self._differences.conditional_tasks():
             if self._layout.in_full or any(map(_may_delete, task.groups)):
                 lines += self._task(task, "?")
-            elif task.key not in listed:
+            elif task.key not in listed and (self._for_review or not task.is_action):
                 later.append(task.name)
         if later:
             text = f"? May change as a result: {self._layout.names(later, 3)}"
@@ -56,8 +59,8 @@ class ChangeText:
                 if task.is_action or len(variants) > 1:
                     label = f"{task.step_name(group)} on {', '.join(sorted(group.targets))}:"
                     lines += self._layout.wrap(plain(label.lstrip()), "bold", indent="  ")
-                if group.has_no_diff and not group.outlook.intent:
-                    lines += self._layout.wrap(one_line(group.message))
+                if group.has_no_diff and not group.outlook.intent and (text := _message(group)):
+                    lines += self._layout.wrap(text)
                 preview = outlook_lines(group.changes, group.outlook, self._differences.name_of)
                 lines += _indented(preview)
         return lines
@@ -69,6 +72,8 @@ class ChangeText:
             if not task.is_action:
                 step = self._layout.cut(step, _MAX_LINES)
             names = sorted(shown.targets)
+            if not step:
+                continue
             if others:
                 self._layout.is_shortened = True
                 count = sum(len(group.targets) for group in others)
@@ -87,13 +92,17 @@ class ChangeText:
             lines += layout.wrap(waits, "changed")
         elif group.has_no_diff and task.is_action:
             lines += layout.wrap(plain(group.own_name))
-        elif group.has_no_diff and (text := waits or one_line(group.message)):
+        elif group.has_no_diff and (text := waits or _message(group)):
             lines += layout.wrap(text)
-        if self._for_review and group.has_no_diff and not task.is_action:
+        if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
             layout.is_shortened = True
         changes = [] if outlook.behind_links else group.changes
+        if task.is_action and group.module == "file" and group.sign == "+":  # our own content
+            layout.is_shortened = True
+            paths = dict.fromkeys(_ATTRIBUTE.sub("", change.path) for change in changes)
+            changes = [Change(path=path, after="") for path in paths]
         count = layout.allowed(len(changes), _MAX_PATHS)
         if count < len(changes):  # deletions matter most
             changes = sorted(changes, key=lambda change: change.after is not None)
@@ -138,6 +147,13 @@ class ChangeText:
         if len(task.targets) > 1:
             text += f" in all, on {self._layout.names(sorted(counts), 3)}"
         return self._layout.wrap(text, "error")
+
+
+def _message(group: Difference) -> str:
+    """Return what a task says that it does. For a command, that may be just its output."""
+    is_command = group.module in ("shell", "powershell")
+    is_telling = group.message.startswith(("would ", "ran ")) or NOT_CHECKED_YET in group.message
+    return one_line(group.message) if is_telling or not is_command else ""
 
 
 def _sign(task: UserTask) -> str:

@@ -27,6 +27,7 @@ from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.outlook import is_waiting
 from preflight_tui.views.reasons import explain
+from preflight_tui.views.sanitize import plain
 from preflight_tui.views.warnings import around_name
 from preflight_tui.views.wording import pluralize
 
@@ -41,7 +42,7 @@ class Kind(Enum):
     NOT_APPROVED = "{task} was not approved for"
     IGNORED = "{task} failed, which is ignored, on"
     RESTART = "A restart is needed on"
-    CANCELLED = "{task} was stopped on"
+    CANCELLED = "{task} was interrupted on"
     SURVIVED = "A command may still be running on"
     OFFLINE = "Offline:"
     NO_LOGIN = "Cannot log in to"
@@ -150,7 +151,7 @@ class Problems:
         if event.reason == Reason.NOT_AS_REVIEWED:
             self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
         elif event.status == "failed":
-            step = f"\nin its step: {event.name}" if task[0] != event.task else ""
+            step = f"\nin its step: {plain(event.name)}" if task[0] != event.task else ""
             cause = (cause or explain(event.reason) or "no reason given").rstrip() + step
             self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
             self.left_out.setdefault(event.target, set())
@@ -233,10 +234,13 @@ class _Progress(msgspec.Struct):
         has_failed = bool(event.error) and not is_waiting(event)
         self.items["failed" if has_failed else event.status] += 1
         if has_failed and len(self.errors) < _MAX_ITEMS:
-            self.errors.append(f"{event.label or f'item at index {event.index}'}: {event.error}")
+            label = plain(event.label) or f"item at index {event.index}"
+            self.errors.append(f"{label}: {event.error}")
 
     def item_errors(self) -> str:
         if not self.errors:
             return ""
         count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
+        if others := self.items["changed"]:
+            count += f", {others} with changes"
         return "\n".join([*self.errors, count])

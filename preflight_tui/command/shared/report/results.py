@@ -89,7 +89,7 @@ class Results:
             if kind in kinds:
                 return word
         if status != "ok":
-            return "not started" if status == "not_started" else "stopped"
+            return "not started" if status == "not_started" else "interrupted"
         if self.run.health_only:
             return "healthy" if target in self.healthy else "without a health result"
         if self.is_command:

@@ -82,14 +82,11 @@ def test_markdown_escapes_untrusted_text():
 
 def test_a_long_file_hides_no_other_change():
     long = Change(path="/long", before=None, after="a line of it\n" * 9000)
-    shown = markdown(
-        "site",
-        differences_from(
-            task_finished("a", "t1", changes=[long]), task_finished("a", "t2", changes=[NEW])
-        ),
+    differences = differences_from(
+        task_finished("a", "t1", changes=[long]), task_finished("a", "t2", changes=[NEW])
     )
-    assert "**t2** on a" in shown
-    assert shown.count("+a line of it") == 9000
+    assert "**t2** on a" in markdown("site", differences)
+    assert markdown("site", differences, in_full=True).count("+a line of it") == 9000
 
 
 def test_markdown_lists_failed_checks():

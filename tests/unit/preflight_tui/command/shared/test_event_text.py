@@ -48,6 +48,16 @@ def lines(*events: Event, colour: bool = False, verbose: bool = False) -> list[s
     return written
 
 
+def log(written: list[str]) -> list[str]:
+    """Return the lines before the report."""
+    return written[: written.index("")]
+
+
+def report(written: list[str]) -> list[str]:
+    """Return the first section of the report."""
+    return log(written[written.index("") + 1 :])
+
+
 def started(mode: str = "apply") -> RunStarted:
     return RunStarted(
         ts=TS,
@@ -190,7 +200,7 @@ def test_carriage_return_affects_only_its_own_text() -> None:
     assert all(
         "loading 100%" in line for line in written if "ing" in line.replace("warning", "")
     ), written
-    assert all(r"loading 10%\rloading 100%" in line for line in written[2:-1] if line != "    x")
+    assert all(r"loading 10%\rloading 100%" in line for line in log(written)[2:] if line != "    x")
     assert sum("12:03" in line for line in written) == len(events)
 
 
@@ -301,16 +311,15 @@ def test_summary_matches_the_exit_code(status: str, code: int, word: str) -> Non
 
 def test_summary_limits_the_list_of_failures() -> None:
     failures = [finished("failed", error=f"e{n}\nmore") for n in range(15)]
-    output = lines(target(), *failures, recap("failed", 1, failed=15))[-12:]
-    assert output[0] == "failed  web: restart unit: e0"
-    assert output[-2] == "and 5 more failures"
+    output = report(lines(target(), *failures, recap("failed", 1, failed=15)))
+    assert output[:3] == ["! restart unit failed on web", "    e0", "    more"]
+    assert output[-1] == "    and 11 other causes"
 
 
-def test_single_failure_is_repeated_only_after_other_output() -> None:
-    failure = finished("failed", error="no such host; stderr:\nmore")
-    assert sum("no such host" in line for line in lines(failure, recap("failed", 1))) == 1
-    output = lines(failure, finished("skipped"), recap("failed", 1))
-    assert output[-2] == "failed  web: restart unit: no such host"
+def test_failure_is_in_the_log_and_once_in_the_report() -> None:
+    output = lines(finished("failed", error="no such host"), recap("failed", 1))
+    assert sum("no such host" in line for line in log(output)) == 1
+    assert report(output) == ["! restart unit failed on web", "    no such host"]
 
 
 def test_summary_lists_unreachable_and_refused_targets() -> None:
@@ -318,7 +327,7 @@ def test_summary_lists_unreachable_and_refused_targets() -> None:
     violation = Violation(task="t", module="m", reason="r", message="why")
     refused = PlanRefused(ts=TS, target="db", violations=[violation])
     output = lines(unreachable, refused, recap("failed", 1))
-    assert output[-3:-1] == ["unreachable  web: no route", "refused  db: t: why"]
+    assert report(output) == ["! Offline: web", "    no route", "! t cannot run on db", "    why"]
 
 
 def test_colour_does_not_change_the_text() -> None:
@@ -355,7 +364,8 @@ def test_task_warning_is_shown_once(verbose: bool) -> None:
     warning = Diagnostic(ts=TS, target="web", task="t", level="warning", summary="careful")
     output = TaskOutput(ts=TS, target="web", task="t", lines=[Line("err", "careful")])
     written = lines(warning, output, warning, output, recap("ok", 0), verbose=verbose)
-    assert written[:-1] == ["12:03:44.011 web warning: careful"]
+    assert log(written) == ["12:03:44.011 web warning: careful"]
+    assert "".join(written).count("careful") == 1
     assert written[-1].endswith("; 1 warning; exit 0")
 
 
@@ -411,8 +421,8 @@ def test_a_script_is_one_task_on_every_system(path, family, used, twin) -> None:
         RunFinished(ts=TS, status="failed", tasks=counts, targets=TargetCounts(), exit_code=1),
     )
     assert written[1].strip().endswith("web uptime FAILED")
-    assert "tasks 1 failed; exit 1" in written[2]
-    assert len(written) == 3
+    assert len(log(written)) == 2
+    assert "tasks 1 failed; exit 1" in written[-1]
 
 
 def test_activity_names_what_is_still_running() -> None:
@@ -439,7 +449,7 @@ def test_the_summary_lists_a_repeated_verdict_once() -> None:
     verdict = HealthChecked(ts=TS, target="web", phase="soak", verdict="unknown", reason="off")
     other = replace(verdict, target="hall")
     written = lines(started(), verdict, other, verdict, recap("failed", 1))
-    assert written.count("health unknown  web: off") == 1
+    assert report(written) == ["! Health unknown: hall, web", "    off"]
 
 
 def test_quiet_summary_names_and_counts_what_a_review_refused() -> None:

@@ -1,0 +1,152 @@
+"""The report that ends a run, and the live lines before it, on real terminals and in a pipe."""
+
+import os
+import re
+import shlex
+import shutil
+import signal
+
+import pytest
+
+from tests.support.command import HEADLESS, preflight
+from tests.support.on_terminal import finish, on_terminal, start
+from tests.tui.terminal import tmux
+
+KIOSKS = ["cafe", "hall-1", "hall-2", "hall-3", "lobby-1", "lobby-2", "lobby-3", "shop"]
+OFFLINE = "{name: basement, address: 127.0.0.1, port: 1, username: me, password: rosebud}"
+SITE = """
+vars: {greeting: Welcome, home: "srv/{{ target.name }}"}
+tasks:
+  - {name: Folder, directory: {path: "{{ home }}"}}
+  - name: Welcome text
+    tags: text
+    file: {dest: "{{ home }}/welcome.txt", content: "{{ greeting }} to {{ target.name }}\\n"}
+  - {name: Settings, file: {dest: "{{ home }}/player.ini", content: "loop=1\\nsound=0\\n"}}
+  - name: Install the player
+    shell: {cmd: sh, args: [install.sh, "{{ target.name }}"], creates: "{{ home }}/player"}
+  - {name: Playlist, file: {dest: "{{ home }}/day.m3u", content: "day.mp4\\n"}}
+  - {name: Reload, on_change: [Settings], shell: {cmd: "true"}}
+"""
+INSTALL = """
+seq 30
+[ ! -e "$1.full" ] || { echo 'No space left on device' >&2; exit 100; }
+[ ! -e "$1.slow" ] || { echo 'Unpacking the player, which takes a long time'; sleep 300; }
+touch "srv/$1/player"
+"""
+
+
+def write_inventory(folder, names, *others):
+    hosts = [*(f"{{name: {name}, transport: local}}" for name in names), *others]
+    (folder / "preflight.yml").write_text(f"inventory: {{hosts: [{', '.join(hosts)}]}}")
+
+
+@pytest.fixture
+def site(tmp_path):
+    write_inventory(tmp_path, KIOSKS, OFFLINE)
+    (tmp_path / "site.yml").write_text(SITE)
+    (tmp_path / "install.sh").write_text(INSTALL)
+    return tmp_path
+
+
+def stable(text):
+    text = re.sub(r"(?<=made in )[\d.:]+( m?s)?:\s", "TIME: ", text)
+    return re.sub(r"\d{8}-\d{6}-\w{4}", "RUN", text)
+
+
+def suggested(outcome):
+    (command,) = re.findall(r"^Next[^:]*: preflight (.*)", outcome.out, re.M)
+    return shlex.split(command)
+
+
+def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
+    check = on_terminal(site, "check", "site.yml")
+    assert check.out == snapshot(name="check")
+    assert len(check.out.splitlines()) <= 25
+    assert max(map(len, check.out.splitlines())) <= 80
+
+    (site / "shop.full").touch()
+    (site / "hall-2.full").touch()
+    apply = on_terminal(site, *suggested(check))
+    assert stable(apply.out) == snapshot(name="apply")
+
+    for marker in site.glob("*.full"):
+        marker.unlink()
+    assert "2 machines changed, 1 offline" in preflight(site, *suggested(apply)).out
+    write_inventory(site, KIOSKS)
+    assert on_terminal(site, "apply", "site.yml").out == "Nothing to do: 8 machines up to date.\n"
+
+
+def test_halted_rollout(site, snapshot):
+    (site / "hall-1.full").touch()
+    assert stable(on_terminal(site, "apply", "site.yml", "--waves", "1,1,rest").out) == snapshot
+
+
+def test_cancel_after_a_prompt(site, snapshot):
+    (site / "cafe.slow").touch()
+    command = start(site, "apply", "site.yml", "-t", "cafe", "--secret-var", "code")
+    command.until(": ")
+    command.type("rosebud\r")
+    command.until("4/6 Install the player  cafe  Unpacking the player")
+    os.kill(command.pid, signal.SIGINT)
+    outcome = finish(command)
+    assert outcome.code == 130
+    assert stable(outcome.out) == snapshot
+
+
+@pytest.mark.skipif(not shutil.which("tmux"), reason="tmux is not installed")
+def test_keys_and_resizes_leave_no_debris(site):
+    (site / "cafe.slow").touch()
+    (site / "shop.full").touch()
+    with tmux(site, (80, 50)) as terminal:
+        terminal.run(f"seq 9; {shlex.quote(HEADLESS)} apply site.yml -t cafe,shop")
+        terminal.sees("Unpacking the player", "failed on shop", "No space left", "1 of 2")
+        terminal.resize(44, 50)
+        terminal.sees("  Unpackin", "…")
+        terminal.keys("Enter")
+        terminal.resize(100, 50)
+        terminal.sees("which takes a long time")
+        terminal.keys("C-z")
+        terminal.sees("Stopped")
+        terminal.lacks("Applying")
+        terminal.run("fg")
+        terminal.sees("Applying")
+        terminal.keys("C-c")
+        terminal.sees("preflight retry")
+        text = terminal.text_with_history
+        assert not re.search(r"Applying|Cancelling|Unpack|\^C|\d\d:\d\d", text), text
+        assert text.count("No space left") == 1
+        assert "\n8\n9\n" in text
+        terminal.assert_restored()
+
+
+def test_exec_and_debug_show_their_output(site):
+    outcome = on_terminal(site, "exec", "-t", "cafe", "--", "echo", "hello")
+    assert outcome.out == "cafe | hello\n\n1 machine succeeded.\n"
+    (site / "say.yml").write_text('tasks: [{debug: {msg: "a\\e[2Jb"}}]')
+    assert on_terminal(site, "check", "say.yml", "-t", "cafe").out.startswith("cafe | a\\x1b[2Jb\n")
+
+
+def test_a_pipe_has_the_log_then_the_report_then_the_last_line(site):
+    log, report = preflight(site, "check", "site.yml").out.split("\n\n", 1)
+    assert log.count("] Welcome text would change") == 8
+    assert report.count("+Welcome to") == 1
+    assert re.search(r" FAILED in .*targets 8 ok, 1 unreachable; .*exit 1\n$", report)
+    _, report = preflight(site, "check", "site.yml", "-v").out.split("\n\n", 1)
+    assert report.count("+Welcome to") == 8
+
+
+def test_next_command_repeats_the_selection_and_no_secret(site):
+    chosen = ["site.yml", "-t", "cafe,sh*", "--tags", "text", "-e", "greeting=It's $HOME"]
+    secrets = ["-e", "db_pass=hunter2", "-e", "feed=https://me:hunter3@example.org"]
+    secrets += ["-e", "copy=hunter44", "--secret-var", "code=hunter44"]
+    outcome = preflight(site, "check", *chosen, *secrets)
+    assert "hunter" not in outcome.out
+    asked = [
+        word for name in ("db_pass", "feed", "copy", "code") for word in ("--secret-var", name)
+    ]
+    assert suggested(outcome) == ["apply", *chosen, *asked]
+
+    apply = suggested(preflight(site, "check", *chosen, "--save", "my review.json"))
+    assert apply == ["apply", "--reviewed", "my review.json"]
+    (site / "site.yml").write_text(SITE.replace(" to ", " at "))
+    assert suggested(preflight(site, *apply)) == ["check", *chosen, "--save", "my review.json"]

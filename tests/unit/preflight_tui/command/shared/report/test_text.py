@@ -1,0 +1,115 @@
+"""The report for fleets and events that are too costly to produce with a real run."""
+
+from preflight.events import (
+    Change,
+    Counts,
+    HealthChecked,
+    PlannedAction,
+    RunFinished,
+    RunStarted,
+    TargetCounts,
+    TargetFinished,
+    TargetOpCancelled,
+    TargetStarted,
+    TargetUnreachableEvent,
+    TaskFinished,
+)
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.views.markdown import MAX_CHARS, markdown
+from preflight_tui.views.parts import text_of
+
+FLEET = [f"kiosk-{number:03}" for number in range(200)]
+
+
+def collect(targets, events, *, in_full=False):
+    results = Results(in_full=in_full)
+    results(RunStarted(mode="check", playbook="p", path="p.yml", targets=targets, version=""))
+    for event in events:
+        results(event)
+    for target in targets:
+        results(TargetFinished(target=target, status="ok", counts=Counts()))
+    return results
+
+
+def report(results):
+    end = RunFinished(status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=0)
+    return [text_of(line) for line in report_lines(results, end, None, width=80)]
+
+
+def changed(target, after, task="Page"):
+    changes = [Change(path="/page", before="old\n", after=after)]
+    name = task.rpartition("/")[2]
+    return TaskFinished(target=target, task=task, name=name, status="changed", changes=changes)
+
+
+def test_one_change_on_200_machines_keeps_and_shows_one_diff():
+    results = collect(FLEET, [changed(name, f"{name}\n") for name in reversed(FLEET)])
+    assert sum(len(group.changes) for group in results.differences.groups()) == 1
+    assert report(results) == [
+        "~ Page  on all 200 machines",
+        "    /page  changed  (on kiosk-000; 199 others differ)",
+        "    -old",
+        "    +kiosk-000",
+        "",
+        "200 changes to make: 200 machines would change. Nothing was changed.",
+        "Details: add -v",
+    ]
+
+
+def test_the_commonest_diff_is_shown_and_deletions_in_the_others_are_counted():
+    events = [changed("a", None), changed("b", "new\n"), changed("c", "new\n")]
+    assert report(collect(list("abc"), events))[1:5] == [
+        "    /page  changed  (on b, c; 1 other differs)",
+        "    -old",
+        "    +new",
+        "    1 deletion in all, on a",
+    ]
+
+
+def test_a_built_in_action_is_one_task_with_its_steps_on_request():
+    action = PlannedAction(key="web", name="Browser", uses="preflight/linux-browser")
+    events = [TargetStarted(target="a", transport="local", actions=[action])]
+    events += [changed("a", "new\n", f"web/{step}") for step in ("Policy", "Launcher")]
+    lines = report(collect(["a"], events))
+    assert [line for line in lines if line[:1].strip()] == [
+        "~ Browser  on a",
+        "1 change to make: 1 machine would change. Nothing was changed.",
+    ]
+    assert "  Launcher on a:" in report(collect(["a"], events, in_full=True))
+
+
+def test_causes_that_differ_only_by_address_are_one():
+    events = []
+    for number, name in enumerate(FLEET):
+        address = f"192.0.2.{number}"
+        events.append(TargetStarted(target=name, transport="ssh", address=address))
+        events.append(TargetUnreachableEvent(target=name, reason=f"no route to {address}:22"))
+    assert report(collect(FLEET, events))[:3] == [
+        "! Offline: all 200 machines",
+        "    no route to 192.0.2.0:22  (on kiosk-000; the rest alike)",
+        "",
+    ]
+
+
+def test_a_surviving_process_is_reported_and_a_settled_doubt_is_not():
+    events = [
+        HealthChecked(target="a", phase="soak", verdict="unknown", reason="off"),
+        HealthChecked(target="a", phase="soak", verdict="healthy"),
+        TargetOpCancelled(target="a", op="exec", pid=7, how="SIGKILL", elapsed_ms=1, survivors=[7]),
+    ]
+    lines = report(collect(["a"], events))
+    assert lines[:3] == ["! A command may still be running on a", "    pid 7", ""]
+
+
+def test_markdown_fits_a_comment_with_many_machines_or_many_tasks():
+    wide = [changed(name, f"{name}\n" * 100) for name in FLEET]
+    long = [changed(FLEET[0], "new\n", f"task {number}") for number in range(2000)]
+    for events, note in ((wide, "It differs on kiosk"), (long, "for which there is no room")):
+        differences = collect(FLEET, events, in_full=True).differences
+        text = markdown("site", differences)
+        assert len(text) <= MAX_CHARS
+        assert "Add `-v`" in text
+        assert note in text
+        assert text.count("```") % 2 == 0
+        assert markdown("site", differences, in_full=True).count("```diff") == len(events)
