@@ -5,6 +5,7 @@ become: true
 tasks:
   - {name: Exhibit desktop, uses: museum/desktop}
   - {name: Exhibit at night, uses: museum/night}
+  - {name: Tool for start.sh, system_package: {packages: [wmctrl]}}
 
   - name: Crystal
     tags: app
@@ -12,14 +13,17 @@ tasks:
     with:
       name: crystal
       username: kiosk
-      build: builds/crystal # or a zip or tar file
+      build: builds/crystal # or an archive, an AppImage or a jar
       command: start.sh
       args: [1920x1080]
-      keep: [/settings.conf, /logs/]
+      keep: [/settings.conf]
 
   - name: Restart the exhibit
     on_change: [Exhibit desktop]
     reboot: {condition: always}
 
 health:
+  - name: The screen is awake # at night, it goes dark again after five minutes
+    shell: {cmd: /usr/local/bin/screen-hours, args: [wake]}
   - {name: Crystal stays up, shell: {cmd: preflight-app, args: [health, crystal]}}
+  - {name: Crystal moves, retries: 4, screen: {motion: true}}

@@ -20,6 +20,7 @@ case ${1:-} in
       linux-image-amd64 lightdm lightdm-gtk-greeter xserver-xorg-core xserver-xorg-input-libinput
       xserver-xorg-video-fbdev x11-xserver-utils x11-apps xfce4-session xfwm4 xfdesktop4
       xfce4-panel chromium fonts-dejavu-core gnome-keyring unclutter-xfixes sway wlr-randr mpv
+      wmctrl
     )
     ;;
   *)

@@ -152,9 +152,11 @@ def test_input_that_would_have_no_effect_is_reported(kiosk, manager, action, inp
 
 
 @pytest.mark.parametrize("browser", ["chromium", "firefox-esr"])
-def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str) -> None:
+def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> None:
     archive.publish(browser, "1.0")
-    url = "https://x.example/?a='b'&c=$(id)"
+    server = socket.create_server(("127.0.0.1", 0))
+    request.addfinalizer(server.close)
+    url = f"https://127.0.0.1:{server.getsockname()[1]}/?a='b'&c=$(id)"
     overrides = {"browser": browser, "package": browser} if browser != "chromium" else {}
     inputs = {"url": url, "username": "root", "private": True, **overrides}
     if browser == "chromium":
@@ -280,6 +282,10 @@ def test_session_has_one_browser_that_restarts_on_request_and_ends_with_the_disp
         kiosk.preflight("check", 0, "--save", "review.json")
         kiosk.preflight("apply", 0, "--reviewed", "review.json")
         wait_until(lambda: len(starts()) == 3)
+        assert (
+            "next start"
+            not in (kiosk.folder / "srv/.local/state/preflight/browser.log").read_text()
+        )
     finally:
         display.unlink()
     assert kiosk.run("flock", "/srv/.local/state/preflight/browser.lock", "true").returncode == 0

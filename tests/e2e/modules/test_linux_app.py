@@ -18,6 +18,7 @@ from tests.support.kiosk import ENTER, Kiosk, needs_namespaces
 from tests.support.processes import alive, kill_and_wait
 from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
+from tests.support.x11 import x_server
 
 pytestmark = [needs_namespaces, pytest.mark.slow]
 
@@ -100,6 +101,23 @@ class Exhibit(Kiosk):
         edited.write_text(text)
         edited.chmod(0o755)
         edited.replace(launcher)
+
+    def status(self, name="show"):
+        code, output = self.control("status", "--json")
+        assert code == 0, output
+        return next(app for app in json.loads(output) if app["name"] == name)
+
+    def wait_for_status(self, state, crashes, name="show"):
+        wanted = {"state": state, "crashes": crashes}.items()
+        wait_until(
+            lambda: wanted <= self.status(name).items(),
+            lambda: f"{self.status(name)}\n{self.log(name)}",
+            poll_s=0.3,
+        )
+
+    def start_with(self, **limits):
+        self.shorten(**limits)
+        assert self.control("start", "show") == (0, "show is started\n")
 
     def starts(self):
         file = self.home / "starts"
@@ -218,7 +236,7 @@ def test_helper_does_not_hide_a_crash(exhibit):
     start = f"sleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app &"
     exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
     exhibit.deploy(state="stopped")
-    exhibit.shorten(HEALTHY_S=0, WINDOW_S=1)
+    exhibit.shorten(HEALTHY_S=0, WINDOW_S=1, HOUR_S=0)
     exhibit.control("start", "show")
     pid = exhibit.has_run("1")
     exhibit.wait_for_log("has a window")
@@ -238,7 +256,7 @@ def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     exhibit.deploy()
     code, output = exhibit.control("health", "show")
     assert code == 1
-    assert "times in a row" in output
+    assert "show has crashed" in output
     exhibit.wait_for_log("next start in 4 s")
     assert re.findall(r"next start in (\d+) s", exhibit.log())[:3] == ["1", "2", "4"]
     assert "no licence" in exhibit.log()
@@ -444,7 +462,183 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
     exhibit.run(*AS_KIOSK, "sh", "/etc/preflight/browser.sh", **SESSION)
     if not restart:
         exhibit.has_run("old")
-        kill_and_wait(old)
+        assert exhibit.control("stop", "browser") == (0, "stopped browser\n")
+        assert not alive(old)
+        exhibit.control("start", "browser")
     exhibit.has_run("old new")
     assert exhibit.control("restart", "browser") == (0, "browser is started\n")
     exhibit.has_run("old new new")
+
+
+def test_health_rule_and_status(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"exit 0'"))
+    exhibit.deploy(state="stopped")
+    build = 'größe "1\\n" %s'
+    (exhibit.etc / "preflight/apps/show/build").write_text(f"{build}\n")
+    assert exhibit.status()["build"] == build
+    assert exhibit.control("status")[1].splitlines() == [
+        "APP   STATE    UPTIME  CRASHES  BUILD",
+        f"show  stopped  -       0        {build}",
+    ]
+    exhibit.start_with(HEALTHY_S=0, STABLE_S=0, WINDOW_S=0)
+    os.kill(exhibit.has_run("1"), signal.SIGTERM)  # it exits with 0, as after a film
+    pid = exhibit.has_run("1 1")
+    exhibit.wait_for_status("healthy", 0)
+
+    kill_and_wait(pid)
+    exhibit.has_run("1 1 1")
+    code, output = exhibit.control("health", "show")
+    assert code == 1
+    assert re.search(r"show has crashed in its first hour, \d+ s ago \(exit code 137\)", output)
+    exhibit.control("restart", "show")
+    pid = exhibit.has_run("1 1 1 1")
+    exhibit.wait_for_status("healthy", 0)
+
+    kill_and_wait(pid)  # as a shutdown does
+    exhibit.sign_out()
+    assert exhibit.status()["state"] == "not-running"
+    (exhibit.home / "starts").unlink()
+    first_start = exhibit.home / ".local/state/preflight/show.first-start"
+    request, time = first_start.read_text().split()
+    first_start.write_text(f"{request} {int(time) - 3600}\n")
+    exhibit.sign_in()
+    kill_and_wait(exhibit.has_run("1"))
+    exhibit.wait_for_status("healthy", 1)
+    kill_and_wait(exhibit.has_run("1 1"))
+    exhibit.has_run("1 1 1")
+    assert "show has crashed 2 times" in exhibit.control("health", "show")[1]
+
+    uptime = float(Path("/proc/uptime").read_text().split()[0])
+    exhibit.create({"uptime": f"{uptime + 3600} 0\n"})
+    later = "mount --bind uptime /proc/uptime && /usr/local/bin/preflight-app health show"
+    assert "show has been running" in exhibit.run("sh", "-c", later).stdout
+
+
+LOVE = shutil.which("love", path=f"{os.defpath}:/usr/games")
+GAME = b"""
+function love.load()
+  print("loading level 2")
+  local starts = io.open("/srv/home/starts", "a")
+  starts:write("game ", io.open("/proc/self/stat"):read("*n"), "\\n")
+  starts:close()
+end
+function love.update() love.timer.sleep(0.2) end
+"""
+
+
+@pytest.mark.skipif(not LOVE, reason="love is not installed")
+def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
+    settings = b"function love.conf(t) t.modules.audio = false end"
+    exhibit.build("1", **{"main.lua": GAME, "conf.lua": settings})
+    scripts = [
+        f"xeyes & {LOVE} . &",
+        f"{LOVE} . & xeyes",
+        f"{LOVE} .; sleep 600",
+    ]
+    with x_server(":86"):
+        exhibit.deploy(state="stopped", environment={"DISPLAY": ":86", "SDL_VIDEODRIVER": "x11"})
+        for script in scripts:
+            (exhibit.dest / "start").write_text(f"#!/bin/sh\n{script}\n")
+            exhibit.start_with(HEALTHY_S=0, WINDOW_S=0)
+            pid = exhibit.has_run("game")
+            exhibit.wait_for_log(f"process {pid} has a window")
+            kill_and_wait(pid)
+            exhibit.wait_for_log("loading level 2\n")
+            exhibit.has_run("game game")
+            assert "(its window closed)" in exhibit.control("health", "show")[1]
+            exhibit.control("stop", "show")
+            (exhibit.home / "starts").unlink()
+
+
+def test_script_may_close_a_window_and_go_on(exhibit):
+    window = f"{AS_GRAPHICAL} timeout 2 sleep 600"
+    exhibit.build("1")
+    exhibit.deploy(state="stopped")
+    server = "timeout 600 sh -c 'sleep 4; . ./app'"
+    for script in (f"{window}; {server}", f"while :; do {window}; sleep 3; . ./app; done"):
+        (exhibit.dest / "start").write_text(f"#!/bin/sh\n{script}\n")
+        exhibit.start_with(HEALTHY_S=0, WINDOW_S=2)
+        exhibit.has_run("1")
+        exhibit.wait_for_status("healthy", 0)
+        exhibit.control("stop", "show")
+        (exhibit.home / "starts").unlink()
+
+
+SERVER = b"""
+const version = require("fs").readFileSync("version");
+require("http").createServer((_, reply) => reply.end(version)).listen(process.argv[2], "127.0.0.1");
+"""
+
+
+@pytest.mark.skipif(not shutil.which("node", path=os.defpath), reason="node is not installed")
+def test_browser_waits_for_its_server_but_not_for_ever(exhibit):
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        port = unused.getsockname()[1]
+    exhibit.build("1", **{"server.js": SERVER})
+    exhibit.deploy(command="node", args=["server.js", port], state="stopped")
+    browser = 'for url; do :; done; echo "$(curl -s "$url" || echo error) $$" >>~/starts'
+    write_program(exhibit.folder / "srv/browser", f"{browser}; exec sleep 600")
+    inputs = {"username": "kiosk", "browser": "/srv/browser", "package": ""}
+    exhibit.write("linux-browser", inputs | {"url": f"http://127.0.0.1:{port}/a?b=c:d"})
+    exhibit.preflight("apply", 0)
+    exhibit.control("start", "browser")
+    wait_until(lambda: f"waiting for 127.0.0.1:{port}" in exhibit.log("browser"))
+    exhibit.start_with(HEALTHY_S=0)
+    exhibit.has_run("1")
+
+    exhibit.control("stop", "browser")
+    exhibit.control("stop", "show")
+    script = exhibit.etc / "preflight/browser.sh"
+    script.write_text(script.read_text().replace("WAIT_S=30", "WAIT_S=0"))
+    exhibit.control("start", "browser")
+    exhibit.has_run("1 error")
+    exhibit.control("start", "show")
+    exhibit.has_run("1 error 1")
+    exhibit.wait_for_status("healthy", 0, "browser")
+    exhibit.wait_for_status("healthy", 0)
+
+
+def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
+    exhibit.build("1")
+    exhibit.deploy()
+    folder, idle = '"/srv/it\'s a show"', "set -- sh -c 'echo up; exec sleep 600'"
+    others = {
+        "inside": f"folder={folder}\n{idle}",
+        "argument": f"{idle} --data={folder}/version",
+        "beside": f"{idle} {folder}2/version",
+        "off": f"folder={folder}\n{idle}",
+    }
+    for name, settings in others.items():
+        exhibit.create({f"etc/preflight/apps/{name}/settings": f"account=kiosk\n{settings}\n"})
+        exhibit.control("stop" if name == "off" else "start", name)
+
+    def starts():
+        return [exhibit.log(name).count("up\n") for name in others]
+
+    wait_until(lambda: starts() == [1, 1, 1, 0], starts)
+    exhibit.build("2")
+    exhibit.deploy()
+    exhibit.has_run("1 2")
+    wait_until(lambda: starts() == [2, 2, 1, 0], starts)
+    assert exhibit.status("inside")["crashes"] == 0
+    assert exhibit.status("off")["state"] == "stopped"
+
+
+def test_launcher_of_release_0_5_is_taken_over_with_true_health(exhibit):
+    exhibit.sign_out()
+    exhibit.build("1", start=b"#!/bin/sh" + APP)
+    exhibit.deploy()
+    old = Path(__file__).parents[1] / "stored/launcher_5ddf4e9/preflight-app.sh"
+    shutil.copyfile(old, exhibit.folder / "local-bin/preflight-app")
+    exhibit.shorten(STABLE_S=0)  # it counts no crash of a longer run
+    exhibit.sign_in()
+    exhibit.has_run("1")
+    exhibit.deploy()
+    exhibit.shorten(HEALTHY_S=0)
+    exhibit.wait_for_status("healthy", 0)
+    kill_and_wait(exhibit.has_run("1"))
+    exhibit.has_run("1 1")
+    assert "show has crashed in its first hour" in exhibit.control("health", "show")[1]
+    exhibit.control("restart", "show")
+    exhibit.has_run("1 1 1")
+    exhibit.wait_for_status("healthy", 0)

@@ -18,12 +18,13 @@ LOG = "/home/kiosk/.local/state/preflight/crystal.log"
 
 
 def only_copy(machine, dump):
-    """Wait until the app covers most of the monitor, and return the ID of its one process."""
+    """Wait until the app covers the monitor, with no panel or title bar. Return its PID."""
 
     def is_shown():
         machine.screenshot(dump)
         with Image.open(dump) as screen:
-            return screen.convert("RGB").tobytes().count(NAVY) > screen.width * screen.height / 2
+            top = screen.convert("RGB").crop((0, 0, screen.width, 20))
+            return top.tobytes().count(NAVY) > top.width * top.height * 0.9
 
     machine.wait_for("pgrep -x ico")
     wait_until(is_shown, lambda: f"the monitor still shows {dump}", TIMEOUT_S, poll_s=3)
@@ -76,8 +77,14 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         machine.run(f"kill -KILL {first}; echo '# mine' >>/opt/crystal/settings.conf")
         machine.wait_for(f"[ ! -e /proc/{first} ]")
         assert only_copy(machine, tmp_path / "killed.png") != first
+        assert "crystal has crashed in its first hour" in machine.run(
+            "! preflight-app health crystal 2>&1"
+        )
+        status = run("exec", "-t", "minerals", "--become", "--", "preflight-app", "status")
+        assert "crystal  unhealthy" in status
 
         edit("builds/crystal/start.sh", "navy", "nvay")
+        edit("builds/crystal/start.sh", "-lw 6 &", "-lw 6")
         (museum / "builds/crystal/plugin").touch()
         git(museum, "add", "builds")
         git(museum, "commit", "-qm", "Break the app")

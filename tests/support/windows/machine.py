@@ -58,7 +58,11 @@ class Machine:
         self.folder = folder
         self.drive = folder / "C"
         self.bin = folder / "bin"
-        self.env = {"STANDIN_MACHINE": str(folder), "PATH": f"{self.bin}:{os.environ['PATH']}"}
+        # The host may be a kiosk itself, whose launcher is not this machine's.
+        path = [
+            entry for entry in os.get_exec_path() if not shutil.which("preflight-app", path=entry)
+        ]
+        self.env = {"STANDIN_MACHINE": str(folder), "PATH": ":".join([str(self.bin), *path])}
         self._fake_agent = fake_agent
         if not self.bin.exists():
             self.reset()

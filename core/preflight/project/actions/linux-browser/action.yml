@@ -120,6 +120,8 @@ tasks:
             [ -z "$running" ] || { echo "the browser runs with the old settings"; exit 1; }
             exit 0
           fi
+          # Tell the launcher that this end is no crash.
+          [ -z "$(outdated)" ] || (umask 022 && cat /proc/sys/kernel/random/uuid >/etc/preflight/apps/browser/request)
           for second in $(seq 0 90); do
             running=$(outdated)
             [ -n "$running" ] || exit 0
@@ -174,12 +176,13 @@ tasks:
         - check
       args: [-c, *welcome, sh, apply]
 
+  # With its file as an argument, the browser restarts when that file's build is swapped.
   - name: Make it an app
     file:
       dest: /etc/preflight/apps/browser/settings
       content: |
         account={{ username | quote }}
-        set -- /bin/sh /etc/preflight/browser.sh show
+        set -- /bin/sh /etc/preflight/browser.sh show{{ ' ' ~ url | quote if url is match('(file://)?/') else '' }}
 
   - name: Write how the browser is started
     register: settings

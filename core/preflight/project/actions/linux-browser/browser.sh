@@ -7,6 +7,7 @@
 browser='{{ browser | replace("'", "'\\''") }}'
 url='{{ url | replace("'", "'\\''") }}'
 private={{ private }}
+WAIT_S=30 # for the page's server, before the browser starts without it
 
 # Distributions name the executables differently.
 case $browser in
@@ -45,7 +46,56 @@ for profile in "$config"/chromium "$config"/google-chrome* "$config"/microsoft-e
   [ "${lock%-*}" = "$(uname -n)" ] || rm -f "$profile"/Singleton*
 done
 
-"${executable:-$browser}" "$@" "$url" || exit
-# After exit code 0, the launcher would wait for any helper that the browser has left running.
+# Set $host and $port, or fail if the page has no server that we can reach directly.
+find_server() {
+  case $url in
+    https://*) port=443 ;;
+    http://* | localhost* | 127.*) port=80 ;;
+    *) return 1 ;;
+  esac
+  host=${url#*://}
+  host=${host%%[/?#]*}
+  host=${host##*@}
+  case $host in *]) ;; *:*) port=${host##*:} host=${host%:*} ;; esac
+  host=${host#[}
+  host=${host%]}
+  case $host in localhost | 127.* | ::1) ;; *) [ -z "$http_proxy$https_proxy$all_proxy" ] ;; esac
+}
+
+server_answers() { timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null; }
+read_clock() { IFS=. read -r now _ </proc/uptime; }
+
+# The launcher does not count the time for which the file $PREFLIGHT_WAITING exists as uptime.
+wait_for_server() {
+  server_answers && return
+  echo "waiting for $host:$port"
+  [ -z "$PREFLIGHT_WAITING" ] || touch "$PREFLIGHT_WAITING"
+  read_clock
+  deadline=$((now + WAIT_S)) version=$(cksum <"$0")
+  while [ "$now" -lt $deadline ] && ! server_answers; do
+    [ "$(cksum <"$0")" = "$version" ] || exit 0 # an apply has changed the page
+    sleep 1
+    read_clock
+  done
+  rm -f "$PREFLIGHT_WAITING"
+  server_answers
+}
+
+if ! find_server || ! command -v bash >/dev/null || wait_for_server; then
+  "${executable:-$browser}" "$@" "$url" || exit
+else
+  # The browser may have a copy of the page. If it shows an error instead, it may never try again.
+  echo "$host:$port does not answer: starting the browser without it"
+  "${executable:-$browser}" "$@" "$url" &
+  while sleep 2; kill -0 $! 2>/dev/null; do
+    server_answers || continue
+    echo "$host:$port answers now: starting the browser again"
+    kill $!
+    wait
+    exec /bin/sh "$0" show
+  done
+  wait $! || exit
+fi
 echo "the browser was closed"
-exit 1
+# After exit code 0, the launcher of release 0.5.0 would wait for any helper that is left.
+[ -n "$PREFLIGHT_WAITING" ]

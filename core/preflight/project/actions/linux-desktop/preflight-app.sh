@@ -10,19 +10,21 @@
 #   stopped                 the app must not run
 #   held                    the same during a swap, up to a deadline in case the controller is lost
 #   request                 changes whenever the app is to start afresh
+#   build                   a line that names the build, for "status"
 #
 # The launcher keeps its log, its status, a lock and the desktop's variables in the account's
-# ~/.local/state/preflight. Root reads none of them.
+# ~/.local/state/preflight. Root reads none of them. The count of crashes lives and ends with the
+# launcher, so whatever a shutdown or a sign-out does to the app is forgotten.
 #
 # An app's processes are recognised by a mark: their limit of file locks, which Linux hands down to
 # every child but does not enforce. Other marks get lost: a stub's child changes its parent, a daemon
 # its session, and Chromium and Electron leave their cgroup and overwrite their environment.
 
 CLOSE_S=5         # from SIGTERM to SIGKILL
-HEALTHY_S=15      # an app that has not crashed is healthy at this age
-STABLE_S=60       # a shorter run counts as a crash
-CRASH_LOOP=3      # crashes in a row
-WINDOW_S=30       # behind a stub, from the end of one window to the next
+HEALTHY_S=15      # at this age an app is up, and exit code 0 is no crash
+STABLE_S=60       # by this age an app has opened its window; an earlier crash delays the next start
+HOUR_S=3600       # of the health rule
+WINDOW_S=30       # behind a script, from the end of one window to the next
 MAX_DELAY_S=60
 HOLD_S=300
 PATIENCE_S=120    # for a launcher or an app to come up
@@ -83,13 +85,44 @@ has_window() {
   grep -qsE '/lib(X11|xcb|wayland-client)[.-]' "/proc/$1/maps" || { [ $? = 2 ] && is_alive "$1"; }
 }
 
-# Set $pid to a process of the app that passes the given test. A crash reporter does not count.
-find_process() {
-  for pid in $(processes); do
-    ! grep -qsiE 'crash.?(pad|hand|help|report)|^dbus-' "/proc/$pid/comm" && ${1:-true} "$pid" && return
+# Set $comm, $parent, $pages of memory and $birth, a number that sorts processes by their start.
+read_process() {
+  read -r stat 2>/dev/null <"/proc/$1/stat" || return
+  comm=${stat#*(}
+  comm=${comm%)*}
+  set -- "$1" ${stat##*) }
+  parent=$3 birth=$((${21} * 4194304 + $1)) pages=${23}
+}
+
+is_shell() {
+  for shell in sh bash dash zsh; do
+    [ ! "/proc/$1/exe" -ef /bin/$shell ] || return 0
   done
   return 1
 }
+
+# These two go by $comm.
+is_reporter() {
+  case $comm in *[Cc]rash*pad* | *[Cc]rash*[Hh]and* | *[Cc]rash*[Hh]elp* | *[Cc]rash*[Rr]eport* | dbus-*) return ;; esac
+  return 1
+}
+
+is_tool() {
+  case $comm in
+    unclutter* | xdotool | xset* | xrandr | xinput | xprop | wmctrl | pactl | paplay) ;;
+    *) is_reporter ;;
+  esac
+}
+
+find_process() {
+  for pid in $(processes); do
+    read_process "$pid" && ! is_reporter && return
+  done
+  return 1
+}
+
+# Look twice, since one look can miss a process that is just handing over to its child.
+has_processes() { find_process || find_process; }
 
 end_processes() {
   read_clock
@@ -103,11 +136,161 @@ end_processes() {
   done
 }
 
+# --- The exhibit behind a script
+#
+# If the command is a program, it is the exhibit. If it is a shell script, or a stub that has exited
+# with 0, the exhibit is one of the programs with a window, and the others are helpers.
+
+# A shell gives a background job /dev/null to read. The command has it open for writing too.
+is_in_background() { [ "/proc/$1/fd/0" -ef /dev/null ] && grep -qs '^flags:.*0$' "/proc/$1/fdinfo/0"; }
+
+# dash has its script open on descriptor 10, and bash on 255.
+has_loop() { grep -qsE -D skip '^[^#]*\b(while|for) ' "/proc/$1/fd/10" "/proc/$1/fd/255" "/proc/$1/cmdline"; }
+
+# Succeed if another process opens and closes this window as it sees fit: a browser its renderer, or
+# a loop its film player. A parent of the same name only unpacks the program, as with PyInstaller.
+is_managed() (
+  read_process "$1" || exit 0
+  own_comm=$comm
+  [ -z "$code" ] && ! is_in_background "$1" && has_loop "$parent" && exit
+  while ancestor=$parent; echo "$members" | grep -qx "$ancestor" && read_process "$ancestor"; do
+    has_window "$ancestor" && exit
+    [ -n "$code" ] || is_shell "$ancestor" || [ "$comm" = "$own_comm" ] || exit 0
+  done
+  exit 1
+)
+
+# Print the birth, memory and ID of each possible exhibit that was born after $passed, oldest first.
+list_windows() {
+  members=$(processes)
+  for pid in $members; do
+    read_process "$pid" && [ "$birth" -gt "$passed" ] && ! is_tool && has_window "$pid" && ! is_managed "$pid" &&
+      echo "$birth $pages $pid"
+  done | sort -n
+}
+
+# Take the window that was started last, unless it needs less than half the memory of an earlier one.
+choose_exhibit() {
+  chosen= chosen_pages=0
+  set -- $(list_windows)
+  while [ $# != 0 ]; do
+    [ $(($2 * 2)) -lt $chosen_pages ] || chosen_birth=$1 chosen_pages=$2 chosen=$3
+    newest=$1
+    shift 3
+  done
+  [ -n "$chosen" ] && [ "$chosen" != "$exhibit" ] || return 0
+  [ -z "$exhibit" ] || is_alive "$exhibit" || return 0 # it has ended while we looked
+  exhibit=$chosen exhibit_birth=$chosen_birth opened=$now closed= awaited=true
+  ! is_in_background "$exhibit" || awaited=false
+  log "process $exhibit has a window"
+}
+
+# Set $exhibit while it runs, and $closed to the time at which it ended without a successor.
+follow_exhibit() {
+  if [ -n "$exhibit" ] && ! is_alive "$exhibit"; then
+    # A splash screen hands over to any later window. A helper cannot succeed a real exhibit.
+    if [ $((now - opened)) -lt $HEALTHY_S ]; then passed=$exhibit_birth; else passed=$newest; fi
+    exhibit= closed=$now
+  fi
+  if [ $((now - started)) -lt $STABLE_S ] || { [ -z "$exhibit" ] && [ -n "$closed$code" ]; }; then choose_exhibit; fi
+}
+
+# Succeed if the script has waited for its window, and then gone on to a program without one.
+has_moved_on() {
+  [ -z "$code" ] && $awaited || return
+  for pid in $(processes); do
+    read_process "$pid" && [ "$birth" -gt "$passed" ] && ! is_tool && ! is_shell "$pid" || continue
+    case $comm in sleep | tail | cat) ;; *) return 0 ;; esac
+  done
+  return 1
+}
+
+# Return when the exhibit has ended. Set $code if the command has, and $cause unless all went well.
+watch_command() {
+  code= cause= exhibit= closed= passed=0 awaited=false
+  while tick; do
+    if [ -z "$code" ] && ! is_alive "$1"; then
+      wait "$1"
+      code=$?
+      log "$program ended with exit code $code"
+      [ $code = 0 ] && [ $((now - started)) -ge $HEALTHY_S ] || [ -e "$PREFLIGHT_WAITING" ] || cause="exit code $code"
+      [ $code = 0 ] && [ "$name" != browser ] && has_processes || return 0
+      log "the processes that it started are still running"
+      [ -n "$exhibit" ] || [ $((now - started)) -lt $STABLE_S ] || closed=$now
+    fi
+
+    if [ "$name" = browser ]; then
+      [ ! -e "$PREFLIGHT_WAITING" ] || started=$now
+    elif [ -n "$code" ] || is_shell "$1"; then
+      follow_exhibit
+    elif [ "$exhibit" != "$1" ] && is_alive "$1"; then
+      exhibit= closed=
+      # Windows that are open beside the command's own are helpers.
+      if [ $((now - started)) -ge $HEALTHY_S ] && [ $((now - started)) -lt $STABLE_S ] && has_window "$1"; then
+        newest=$(list_windows | sed -n '$s/ .*//p')
+        exhibit=$1 opened=$started newest=${newest:-0}
+      fi
+    fi
+
+    if [ -n "$exhibit" ] || [ -z "$closed$code" ]; then
+      [ -z "$code" ] || cause="its window closed" # only its parent learns its exit code
+      report running
+    elif [ -n "$code" ] && ! has_processes; then
+      log "its last process has ended"
+      return
+    elif [ -z "$closed" ] || [ $((now - closed)) -lt $WINDOW_S ]; then
+      report windowless
+    elif has_moved_on; then
+      closed=
+    else
+      log "its window has closed, and only a script or helpers are left"
+      [ -n "$code" ] || cause="its window closed"
+      return
+    fi
+  done
+}
+
 # --- The launcher, which runs as the account
 
 log() { echo "$(date '+%F %T') preflight: $*"; }
-report() { echo "$boot-$served $1 $started $crashes" 2>/dev/null >"$state/$name.status"; }
 is_my_app() { read_settings "$app" && { [ -z "$account" ] || [ "$(id -un)" = "$account" ]; }; }
+
+report() {
+  line="$boot-$served $1 $started $crashes $crashed $unhealthy_until $last_cause"
+  [ "$line" = "$reported" ] && [ -e "$state/$name.status" ] && return
+  # Writing in place also works on a full disk. Readers take the first line.
+  echo "$line" 2>/dev/null 1<>"$state/$name.status" && reported=$line
+}
+
+forget_crashes() { crashes=0 crashed=0 unhealthy_until=0 last_cause=; }
+
+# The health rule. Takes the crash's uptime, its time of day and its cause.
+count_crash() {
+  if [ $(($2 - first_start)) -lt $HOUR_S ] || { [ $crashes != 0 ] && [ $(($1 - crashed)) -lt $HOUR_S ]; }; then
+    unhealthy_until=$(($1 + HOUR_S))
+  fi
+  crashes=$((crashes + 1)) crashed=$1 last_cause=$3
+}
+
+# The first hour begins once for each request, and not again after a reboot.
+note_first_start() {
+  read -r noted first_start 2>/dev/null <"$state/$name.first-start" && [ "$noted" = "$served" ] && return
+  first_start=$(date +%s)
+  echo "$served $first_start" 2>/dev/null >"$state/$name.first-start"
+}
+
+# Most programs hold their output back unless it goes to a terminal, and lose it in a crash. So open
+# one on descriptor 7 that leads to the log. It does not control the app, so it never sends a SIGHUP.
+open_terminal() {
+  [ ! -t 7 ] || return 0
+  exec 7>&1
+  keep_open="stty -opost; tty >&3; while kill -0 $$ 2>/dev/null; do sleep 1; done"
+  terminal=$(
+    exec 2>/dev/null 8>&- 9>&-
+    { SHELL=/bin/sh script -qc "$keep_open" /dev/null 3>&1 >&7 & } | timeout 20 head -n 1
+  )
+  [ ! -c "$terminal" ] || exec 7>"$terminal"
+}
 
 # Both names exist at every moment, for someone who fetches them.
 rotate_log() {
@@ -194,57 +377,25 @@ tick() {
   sleep 1
   ticks=$((ticks + 1))
   [ $((ticks % 5)) != 0 ] || leave_with_session
-}
-
-wait_while_alive() {
-  while is_alive "$1"; do tick; done
   read_clock
 }
 
-# Look twice, since one look can miss a process that is just handing over to its child.
-has_processes() { find_process || find_process; }
-
-# Behind a stub, the app is the process with a window. The others are helpers, or still loading.
-follow_stub() {
-  log "the processes that it started are still running"
-  window_ended= phase=running
-  [ $((now - started)) -lt $STABLE_S ] || window_ended=$now # the command itself was the app
-  while has_processes; do
-    read_clock
-    if find_process has_window; then
-      log "process $pid has a window"
-      phase=running
-      report $phase
-      wait_while_alive "$pid"
-      window_ended=$now
-    elif [ -n "$window_ended" ] && [ $((now - window_ended)) -ge $WINDOW_S ]; then
-      log "only processes without a window are left"
-      return
-    else
-      [ $phase = windowless ] || report windowless
-      phase=windowless
-      tick
-    fi
-  done
-  log "its last process has ended"
-}
-
-# Start the app, and return when it has ended. A command that exits with 0 may have been a stub.
 run_once() {
   reopen_log
+  open_terminal
+  rm -f "$PREFLIGHT_WAITING"
   log "starting $program"
-  prlimit --locks="$(mark):" $self execute "$name" </dev/null 8>&- 9>&- &
-  wait_while_alive $!
-  wait $!
-  code=$?
-  log "$program ended with exit code $code"
-  if [ $code = 0 ] && has_processes; then follow_stub; fi
+  prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
+  watch_command $!
+  report ending
   end_processes
 }
 
 supervise() {
   read_request
-  served=$request crashes=0 delay=1 due=0 ticks=0
+  served=$request delay=1 due=0 ticks=0 first_start= reported=
+  export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
+  forget_crashes
   remember_session
   is_my_app || exit 0
   end_processes # of a launcher that was killed
@@ -256,6 +407,7 @@ supervise() {
       continue
     fi
     follow_request
+    [ -n "$first_start" ] || note_first_start
     started=$now
     report running
     run_once
@@ -263,13 +415,20 @@ supervise() {
     if is_blocked || [ "$request" != "$served" ]; then
       log "closed on request"
     else
-      if [ $((now - started)) -lt $STABLE_S ]; then crashes=$((crashes + 1)); else crashes=0 delay=1; fi
+      [ -z "$cause" ] || count_crash "$now" "$(date +%s)" "$cause"
+      [ -n "$cause" ] && [ $((now - started)) -lt $STABLE_S ] || delay=1
       log "next start in $delay s"
       due=$((now + delay))
       delay=$((delay * 2 > MAX_DELAY_S ? MAX_DELAY_S : delay * 2))
     fi
     report waiting
   done
+}
+
+# An older AppImage also needs version 2 of the library, which current systems lack.
+can_mount_appimage() {
+  [ -w /dev/fuse ] && { command -v fusermount || command -v fusermount3; } >/dev/null || return
+  ! head -c 200000 "$program" | grep -qaF libfuse.so.2 || /sbin/ldconfig -p | grep -qF libfuse.so.2
 }
 
 execute() {
@@ -284,6 +443,12 @@ execute() {
   case $program in /*) ;; *) [ ! -f "$folder/$program" ] || program=$folder/$program ;; esac
   [ ! -f "$program" ] || [ -x "$program" ] || chmod u+x "$program"
   set -- "$program" "$@"
+  case $program in
+    *.[Jj][Aa][Rr]) [ "$(head -c 2 "$program")" != PK ] || set -- java -jar "$@" ;;
+    *.[Aa]pp[Ii]mage) can_mount_appimage || export APPIMAGE_EXTRACT_AND_RUN=1 ;;
+  esac
+  # Nobody reads the terminal, so ask for neither colours nor a pager.
+  if [ -t 1 ]; then export TERM=dumb NO_COLOR=1 PAGER=cat; else export PYTHONUNBUFFERED=1; fi
   [ ! -e "$app/environment" ] || . "$app/environment"
   exec "$@"
 }
@@ -304,7 +469,67 @@ enter_session() {
   (eval "$exports" && has_display && [ "$remembered" = "$boot-$(session_id)" ]) && eval "$exports"
 }
 
+# --- Health and status, as the account
+
+duration() {
+  if [ "$1" -lt 120 ]; then echo "$1 s"
+  elif [ "$1" -lt 7200 ]; then echo "$(($1 / 60)) min"
+  elif [ "$1" -lt 172800 ]; then echo "$(($1 / 3600)) h"
+  else echo "$(($1 / 86400)) d"
+  fi
+}
+
+# A launcher of release 0.5.0 runs until the next request or sign-in. Only its log has all crashes.
+count_logged_crashes() {
+  forget_crashes
+  booted=$(($(date +%s) - now)) began=0 cause= clean_code=0
+  [ "$name" != browser ] || clean_code=1
+  first_start=$(stat -c %Y "$app/request" 2>/dev/null) || first_start=0
+  while read -r day time _ event; do
+    at=$(date -d "$day $time" +%s) && [ "$at" -ge $booted ] && [ "$at" -ge $first_start ] || continue
+    case $event in
+      starting*) began=$at ;;
+      *'exit code'*)
+        cause="exit code ${event##* }"
+        [ "${event##* }" != $clean_code ] || [ $((at - began)) -lt $HEALTHY_S ] || cause= ;;
+      *'has a window') cause="its window closed" ;;
+      'next start'*) [ -z "$cause" ] || count_crash $((at - booted)) "$at" "$cause" ;;
+      'the desktop session has ended') forget_crashes ;;
+    esac
+  done <<END
+$(grep -ahosE '[0-9-]{10} [0-9:]{8} preflight: .*' "$state/$name.log.1" "$state/$name.log" | tail -n 200)
+END
+}
+
+# Set $verdict, $uptime if the app runs, and the count of crashes.
+assess() {
+  read_request
+  verdict=starting uptime=
+  if has_launcher &&
+    read -r served phase started crashes crashed unhealthy_until last_cause 2>/dev/null <"$state/$name.status" &&
+    [ "$served" = "$boot-$request" ]; then
+    read_clock
+    [ -n "$crashed" ] || count_logged_crashes
+    if [ "$phase" = running ] && has_processes; then
+      uptime=$((now - started))
+      [ $uptime -lt $HEALTHY_S ] || verdict=healthy
+    fi
+    [ "$phase" != windowless ] || [ $((now - started)) -lt $HEALTHY_S ] || verdict=unhealthy
+    [ "$now" -ge "$unhealthy_until" ] || verdict=unhealthy
+  else
+    phase=
+    forget_crashes
+    has_launcher || verdict=not-running
+  fi
+}
+
+own_status() {
+  assess
+  echo "$verdict ${uptime:-null} $crashes $((now - crashed)) $last_cause"
+}
+
 not_running() {
+  [ -z "$(old_loops)" ] || die "$name was started by an earlier release: run 'preflight-app restart $name'"
   ! enter_session || die "$name is not running: run 'preflight-app start $name'"
   die "$name is not running: it starts when $USER next signs in"
 }
@@ -318,17 +543,18 @@ health() {
   read_clock
   deadline=$((now + PATIENCE_S))
   while ! is_blocked; do
-    read_request
-    if ! has_launcher; then
+    assess
+    if [ $verdict = healthy ]; then
+      echo "$name has been running for $uptime s"
+      return
+    elif [ $verdict = not-running ]; then
       [ "$now" -lt $BOOT_S ] && [ "$now" -lt $deadline ] || not_running
-    elif read -r served phase since crashes 2>/dev/null <"$state/$name.status" && [ "$served" = "$boot-$request" ]; then
-      if [ "$phase" = running ] && [ $((now - since)) -ge $((crashes ? STABLE_S : HEALTHY_S)) ] && find_process; then
-        echo "$name has been running for $((now - since)) s"
-        return
-      fi
-      [ "$phase" != waiting ] || [ "$crashes" -lt $CRASH_LOOP ] || unhealthy "has crashed $crashes times in a row"
-      [ "$phase" != windowless ] || [ "$now" -lt $deadline ] || unhealthy "has no window, and its command has ended"
+    elif [ "$now" -lt "$unhealthy_until" ]; then
+      last="$(duration $((now - crashed))) ago ($last_cause)"
+      [ "$crashes" != 1 ] || unhealthy "has crashed in its first hour, $last"
+      unhealthy "has crashed $crashes times, last $last"
     fi
+    [ "$phase" != windowless ] || [ "$now" -lt $deadline ] || unhealthy "has no window"
     [ "$now" -lt $deadline ] || unhealthy "does not stay up"
     sleep 1
   done
@@ -435,11 +661,63 @@ adopt_settings() {
   done
 }
 
-hold() {
+# The loop of release 0.4.0 has no mark, and ignores our files until its browser ends.
+old_loops() {
+  [ "$name" = browser ] || return 0
+  for pid in $(pgrep -xf '(/bin/)?sh /etc/preflight/browser.sh( again)?'); do
+    [ ! "/proc/$pid/root$app" -ef "$app" ] || echo "$pid"
+  done
+}
+
+close_app() {
+  end_processes
+  for second in $(seq 0 $PATIENCE_S); do
+    loops=$(old_loops | paste -sd,)
+    [ -n "$loops" ] || return 0
+    if [ "$second" = 0 ]; then pkill -P "$loops"; elif [ "$second" -gt $CLOSE_S ]; then pkill -KILL -P "$loops"; fi
+    sleep 1
+  done
+  die "$name does not end: restart the machine"
+}
+
+block() {
   read_clock
   write held "$boot $((now + HOLD_S))"
-  end_processes
 }
+
+hold() { block; close_app; }
+
+# Succeed if this app's folder, its command or an argument lies in the given folder.
+runs_from() (
+  given=$(realpath -ms "$1") real=$(realpath -m "$1") folder=
+  . "$app/settings"
+  [ ! -d "$folder" ] || cd "$folder"
+  for word in "$folder" "$@"; do
+    case " $word " in *[\ =:,\"\']"$given"[/\ :,\;\"\']*) exit 0 ;; esac
+    case $(realpath -m -- "${word#file://}")/ in "$real"/*) exit 0 ;; esac
+  done
+  exit 1
+) 2>/dev/null
+
+# Call a function for each other app that runs from this one's folder, and is not stopped.
+for_neighbours() (
+  read_settings "$app/next" && [ -n "$folder" ] || exit 0
+  swapped=$folder own=$app failed=0
+  for app in "$apps"/*; do
+    name=${app##*/}
+    [ "$app" != "$own" ] && [ -e "$app/settings" ] && [ ! -e "$app/stopped" ] && runs_from "$swapped" || continue
+    ("$1") || failed=1
+  done
+  exit $failed
+)
+
+# Block all before closing any, since one may not survive the end of another.
+hold_folder() {
+  [ -e "$app/stopped" ] || refuse_if_paused
+  for_neighbours refuse_if_paused && for_neighbours block && hold && for_neighbours close_app
+}
+
+release_if_held() { [ ! -e "$app/held" ] || release; }
 
 release() {
   end_processes # in case the hold has expired
@@ -450,7 +728,7 @@ release() {
 
 # An account that is already signed in gets its launcher now, detached from our connection.
 start_launcher() {
-  as_account lacks-launcher || return 0
+  [ -z "$(old_loops)" ] && as_account lacks-launcher || return 0
   if [ -S /run/systemd/private ]; then
     as_account join systemd-run --quiet --collect --description="Launcher of $name" || exit
   else
@@ -502,28 +780,93 @@ is_started() {
   [ ! -e "$app/stopped" ] && [ ! -e "$app/held" ] && has_program && ! has_new_settings && ! as_account lacks-launcher
 }
 
-control() {
-  case $name in '' | *[!A-Za-z0-9_-]*) false ;; *) [ -d "$app" ] ;; esac ||
-    die "there is no app '$name'; this machine has:" $(ls $apps 2>/dev/null | grep . || echo none)
+require_root() {
   [ "$(id -u)" = 0 ] || die "'preflight-app $verb' needs root: use become or sudo"
   umask 022
   cd /
+}
+
+# Set the values that own_status prints, and $build.
+read_status() {
+  app=$apps/$name
+  read -r verdict uptime crashes ago last_cause <<END
+$(as_account own-status 2>/dev/null | tr -cd 'a-z0-9 -')
+END
+  # The account wrote these, and some shells run commands that they find in arithmetic.
+  case ${uptime#null}$crashes$ago in '' | *[!0-9]*) verdict=not-running uptime=null crashes=0 ;; esac
+  if is_blocked; then
+    case $reason in stopped*) verdict=stopped ;; paused*) verdict=paused ;; *) verdict=updating ;; esac
+  fi
+  build=$(head -n 1 "$app/build" 2>/dev/null | tr -d '\000-\037\177')
+}
+
+json_text() { if [ -n "$1" ]; then printf '%s' "$1" | sed 's/["\\]/\\&/g; s/^/"/; s/$/"/'; else echo null; fi; }
+
+status_json() {
+  separator=
+  printf '['
+  for name in $names; do
+    read_status
+    [ "$crashes" != 0 ] || ago=null
+    printf '%s{"name":"%s","state":"%s","build":%s,' "$separator" "$name" "$verdict" "$(json_text "$build")"
+    printf '"uptime_s":%s,"crashes":%s,' "$uptime" "$crashes"
+    printf '"last_crash_s_ago":%s,"last_crash_cause":%s}' "$ago" "$(json_text "$last_cause")"
+    separator=,
+  done
+  echo ']'
+}
+
+status_rows() {
+  printf 'APP\tSTATE\tUPTIME\tCRASHES\tBUILD\n'
+  for name in $names; do
+    read_status
+    if [ "$uptime" = null ]; then uptime=-; else uptime=$(duration "$uptime"); fi
+    [ "$crashes" = 0 ] || crashes="$crashes, last $(duration "$ago") ago"
+    printf '%s\t%s\t%s\t%s\t%s\n' "$name" "$verdict" "$uptime" "$crashes" "${build:--}"
+  done
+}
+
+align_columns() {
+  awk -F '\t' '
+    { for (i = 1; i <= 5; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } }
+    END { for (n = 1; n <= NR; n++) { for (i = 1; i < 5; i++) printf "%-" width[i] "s  ", cell[n, i]; print cell[n, 5] } }'
+}
+
+status() {
+  case $* in '' | --json) ;; *) die "'preflight-app status' lists all apps, and takes only --json" ;; esac
+  require_root
+  names=$(ls $apps 2>/dev/null)
+  if [ "$1" = --json ]; then status_json
+  elif [ -z "$names" ]; then echo "this machine has no apps"
+  else status_rows | align_columns
+  fi
+}
+
+control() {
+  case $name in '' | *[!A-Za-z0-9_-]*) false ;; *) [ -d "$app" ] ;; esac ||
+    die "there is no app '$name'; this machine has:" $(ls $apps 2>/dev/null | grep . || echo none)
+  require_root
   case $verb in
     start | start-afresh) start ;;
     restart) restart ;;
     program) print_program ;;
-    stop) write stopped ''; end_processes; echo "stopped $name" ;;
+    stop) write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
     health) find_account || die "$name has not been started"; as_account own-health ;;
     is-started) is_started && describe ;;
-    hold) [ -e "$app/stopped" ] || refuse_if_paused; hold ;;
-    release) [ ! -e "$app/held" ] || { make_programs_executable; release; } ;; # after a failed swap
-    renew) make_programs_executable; ! has_program || has_twin || adopt_settings; release ;;
+    hold) hold_folder ;;
+    release) make_programs_executable; release_if_held; for_neighbours release_if_held ;; # after a failed swap
+    renew)
+      make_programs_executable
+      ! has_program || has_twin || adopt_settings
+      release
+      for_neighbours release_if_held ;;
   esac
 }
 
 case $verb in
   start | start-afresh | restart | stop | remove | health | is-started | program | hold | release | renew) control ;;
+  status) shift; status "$@" ;;
   pause)
     refuse_name
     mkdir -p "$paused" && echo "an app that you close stays closed until the next boot, or 'preflight-app resume'" ;;
@@ -539,5 +882,6 @@ case $verb in
   has-launcher) has_launcher ;;
   lacks-launcher) ! has_launcher && enter_session ;;
   own-health) health ;;
-  *) die "usage: preflight-app start|stop|restart|health NAME, or preflight-app pause|resume" ;;
+  own-status) own_status ;;
+  *) die "usage: preflight-app start|stop|restart|health NAME, preflight-app status [--json], or preflight-app pause|resume" ;;
 esac
