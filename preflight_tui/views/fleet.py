@@ -150,8 +150,9 @@ def reason_for(status: TargetStatus, now: float) -> str:
         has_playbook = status.assessment is not None and status.assessment.playbooks
         reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
     if state is State.IN_ORDER and status.assessment and status.assessment.ignored:
-        names = [*dict.fromkeys(map(_subject, status.assessment.ignored))]
-        reasons.append(f"ignored a failure of {join_truncated(names, _MAX_NAMED_TASKS)}")
+        first, *others = status.assessment.ignored
+        more = f" (and {len(others)} more)" if others else ""
+        reasons.append(f"ignored: {describe(first, now)}{more}")
     reasons.append(_doubtful_age(status, state, now))
     return "; ".join(dict.fromkeys(one_line(reason) for reason in reasons if reason))
 

@@ -206,8 +206,8 @@ class Outline:
         Return False if there was nothing to fold.
         """
         enclosing = self._enclosing(column)
-        if builtin := self.folded_builtin_at(column):  # the actions inside it are out of sight
-            enclosing = enclosing[: enclosing.index(builtin.action)]
+        if builtin := self.builtin_at(column):  # it folds as a whole
+            enclosing = enclosing[: enclosing.index(builtin.action) + 1]
         still_open = [key for key in enclosing or self._grid.actions if key not in self._folded]
         self._folded |= frozenset(still_open[-1:] if enclosing else still_open)
         return bool(still_open)

@@ -8,7 +8,7 @@ from preflight_tui.demo.scene import DEBIAN, Scene
 KEYS = ("first", "kiosk/folder", "kiosk/player/copy", "kiosk/player/start", "last")
 
 
-def tree(*targets: str) -> Scene:
+def tree(*targets: str, uses: str = "kiosk") -> Scene:
     """Start a scene whose action and task names include the target's name."""
     scene = Scene()
     scene.start(list(targets), [])
@@ -18,7 +18,7 @@ def tree(*targets: str) -> Scene:
             for key in KEYS
         ]
         actions = [
-            PlannedAction(key="kiosk", name=f"Kiosk of {target}", uses="kiosk"),
+            PlannedAction(key="kiosk", name=f"Kiosk of {target}", uses=uses),
             PlannedAction(key="kiosk/player", name="Player", uses="media/player"),
         ]
         scene.emit(

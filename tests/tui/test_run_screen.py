@@ -220,7 +220,7 @@ async def test_next_failure_wraps_around(console: Opener) -> None:
         assert seen == [(3, 6), (4, 0), (5, 4), (2, 6), (3, 6)]
         await ui.press("N", "N")
         assert ui.app.cursor == (5, 4)
-        await ui.sees("refused", "plugin_become")
+        await ui.sees("refused", "the plugin does not support")
 
 
 async def test_the_output_of_the_cell_under_the_cursor_is_shown(console: Opener) -> None:
@@ -230,7 +230,7 @@ async def test_the_output_of_the_cell_under_the_cursor_is_shown(console: Opener)
         await ui.press("home", "down", "down", "left")
         await ui.press("right", "right", "right", "right", "right", "right", "right")
         await ui.press("left")
-        await ui.sees("Job for signage.service failed", "failed (module_error) after 2.9 s")
+        await ui.sees("Job for signage.service failed", "failed after 2.9 s")
 
 
 async def test_a_target_itself_can_be_chosen_left_of_its_first_task(console: Opener) -> None:
@@ -528,3 +528,30 @@ async def test_ascii_mode_covers_textuals_own_widgets(console: Opener, letters: 
         await ui.sees("A command, target")
         assert ui.text.isascii()
         assert "??" not in ui.text
+
+
+async def test_a_builtin_action_is_one_task_with_steps_on_request(console: Opener) -> None:
+    scene = tree("a", "b", uses="preflight/linux-app")
+    for column, status in enumerate(["ok", "changed", "changed", "skipped", "changed"]):
+        scene.end("a", column, status, message="ran sh -c 'code'")
+    scene.end("b", 0, "ok")
+    scene.end("b", 1, "ok")
+    scene.end("b", 2, "failed", error="disk full")
+    scene.close("a", "ok")
+    scene.close("b", "failed")
+    scene.finish("failed", 1)
+    async with console(scene.lines, live=False, size=(140, 36)) as ui:
+        await ui.sees("01 02 03  status", "2 changed", "✗ 02 Kiosk of b: disk full", "03 last")
+        assert ui.app.store.outline.counts().total() == 6
+        await ui.press("left", "right", "up")
+        await ui.sees("+ shows its steps", "copy a  ran a built-in script")
+        assert "start a" not in ui.text
+        assert "sh -c" not in ui.text
+        await ui.press("plus")
+        await ui.sees("start a", "2 changed", "03 last")
+        await ui.press("minus", "down", "r")
+        await ui.sees("Retry unfinished on b: 2 tasks")
+        await ui.press("r")
+        await ui.until(lambda: ui.app.next_command)
+        steps = ["--only=b/kiosk/player/copy", "--only=b/kiosk/player/start"]
+        assert ui.app.next_command[2:] == steps

@@ -162,7 +162,12 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         help="size limit for plugin messages (default: 64 MiB)",
     )
     add("--trace-wire", type=Path, metavar="FILE", help="record all plugin messages in FILE")
-    add("-v", "--verbose", action="store_true", help="stream the output of tasks and show diffs")
+    add(
+        "-v",
+        "--verbose",
+        action="store_true",
+        help="print every task with its output, and every diff in full",
+    )
     add("-q", "--quiet", action="store_true", help="print only warnings, failures and the summary")
     add(
         "--max-fail-lines",

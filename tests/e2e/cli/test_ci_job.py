@@ -79,10 +79,11 @@ def test_junit_has_unique_names_and_reports_unstarted_targets(preflight, tmp_pat
 
 
 def test_junit_reports_configuration_errors(preflight, tmp_path):
-    (tmp_path / "site.yml").write_text("tasks:\n  - name: x\n    fil: {dest: /a}\n")
+    (tmp_path / "site.yml").write_text("tasks:\n  - name: x\n    fil: {dest: /a}\n  - shel: {}\n")
     result = preflight("apply", "site.yml", "--output", "junit")
     root = ET.fromstring(result.out)
-    assert (result.code, root.get("tests"), root.get("errors")) == (2, "1", "1")
+    assert (result.code, root.get("tests"), root.get("errors")) == (2, "2", "2")
+    assert len({case.get("name") for case in root.iter("testcase")}) == 2
     assert "site.yml:3:5" in next(root.iter("error")).get("message")
 
 

@@ -223,7 +223,7 @@ async def test_an_ignored_failure_is_named_and_leaves_nothing_pending(site):
     site.playbook(fails | {"ignore_errors": True})
     await site.apply()
     assert await site.verdict() == IN_ORDER
-    assert reason_for(await site.status(), 0) == "ignored a failure of Try"
+    assert reason_for(await site.status(), 0) == "ignored: Try: sh ended with exit code 1"
     await site.check()
     assert await site.verdict() == IN_ORDER
     site.write("actions/extra/action.yml", json.dumps({"name": "extra", "tasks": [fails, FINE]}))

@@ -174,3 +174,13 @@ def test_repeated_tag_flags_accumulate() -> None:
 def test_empty_tags_select_every_task_with_a_warning(capsys):
     assert parse(["check", "p.yml", "--tags", ""], "preflight").tags == []
     assert "warning: an empty --tags is ignored" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("name", ["apply", "check", "exec", "health"])
+def test_a_long_help_has_every_flag_and_the_common_ones_first(name):
+    parser = build_parser(COMMANDS[name], name)
+    text = parser.format_help()
+    assert all(flag in text for flag in parser.options)
+    first_group = text.partition("common options:")[2].partition("\n\n")[0]
+    assert "--target" in first_group
+    assert "--cluster" not in first_group
