@@ -11,8 +11,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+import threading
+from collections.abc import Callable, Generator, Sequence
+from contextlib import contextmanager, suppress
 from typing import TextIO
 
 from preflight.system.terminal import before_suspend, is_foreground
@@ -27,6 +28,18 @@ _ERASE = (
 )
 _NO_WRAP, _WRAP = "\x1b[?7l", "\x1b[?7h"
 _STDOUT = 1
+
+_shown: set[LiveLines] = set()
+_screen = threading.Lock()  # held while a frame is drawn, or a prompt waits
+
+
+@contextmanager
+def without_live_lines() -> Generator[None]:
+    """Leave the terminal to a prompt, such as for a secret that is first needed during a run."""
+    with _screen:
+        for lines in list(_shown):
+            lines.erase()
+        yield
 
 
 def terminal_size() -> tuple[int, int]:
@@ -79,14 +92,19 @@ class LiveLines:
 
         stderr_log = logging.lastResort or logging.NullHandler()
         stderr_log.addFilter(make_room)
+        _shown.add(self)
         try:
             with before_suspend(self.erase), suppress(OSError):  # the next print reports it
                 while True:
                     await asyncio.sleep(_FRAME_S)
-                    if is_foreground() and not self._is_stalled():
-                        self._draw()
+                    if is_foreground() and not self._is_stalled() and _screen.acquire(False):
+                        try:
+                            self._draw()
+                        finally:
+                            _screen.release()
         finally:
             stderr_log.removeFilter(make_room)
+            _shown.remove(self)
             self.erase()
 
     def _is_stalled(self) -> bool:

@@ -38,7 +38,10 @@ def prompt_hidden(question: str) -> str:
         Path(TERMINAL).open("rb").close()
     except OSError:
         return no_prompt(question)
-    return getpass.getpass(question)
+    from preflight_tui.command.shared.live_lines import without_live_lines  # imports asyncio
+
+    with without_live_lines():
+        return getpass.getpass(question)
 
 
 @cache

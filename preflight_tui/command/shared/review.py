@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _PASSWORD_NAME = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 
 
-def markdown_sink(out: TextIO, *, in_full: bool) -> Sink:
+def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
     """Return a sink that prints the pending changes as Markdown when the check ends."""
     differences, names, warnings = Differences(), TaskNames(), Warnings()
     title = ""

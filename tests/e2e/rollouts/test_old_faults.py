@@ -177,8 +177,8 @@ def test_a_broken_target_that_was_left_out_does_not_block_going_back(site):
 
 def test_the_closing_lines_name_a_target_with_an_old_fault(site):
     site.write("a.dead", "")
-    *_, failure, summary = site.apply("-e", "style=new", code=1).splitlines()
-    assert failure.startswith("unhealthy  a: Browser: ")
+    *_, failure, summary = site.apply("-e", "style=new", code=1).split("\n\n")
+    assert failure.startswith("! Unhealthy: a\n    Browser: ")
     assert "2 ok, 1 failed" in summary
 
 

@@ -306,8 +306,9 @@ def test_missing_pages_of_their_own_take_one_target(site, page):
     assert "a: passed earlier, so only apply" in output
     assert "1 left as they are" in output
     assert "-t '!b'" in output
-    assert "unhealthy  b" not in output
-    assert output.count("b is unhealthy") == 1
+    log, report = output.split("\n\n", 1)
+    assert log.count("b is unhealthy") == report.count("b is unhealthy") == 1
+    assert report.count("exit code") == 1  # the cause
     assert "preflight retry" in output
     assert values(site) == ["page-a", "page-b", "-"]
 

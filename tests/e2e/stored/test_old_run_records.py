@@ -42,7 +42,9 @@ def test_old_run_is_listed_and_replayed(project: Path) -> None:
     events = [json.loads(line) for line in output.out.splitlines()]
     stored = (STORED / "events.ndjson").read_text(encoding="utf-8").splitlines()
     assert (output.code, events) == (1, [json.loads(line) for line in stored])
-    assert "failed  hall: Gate: test ended with exit code 1" in preflight(project, "replay").out
+    assert (
+        "Gate failed on hall\n    test ended with exit code 1" in preflight(project, "replay").out
+    )
 
 
 def test_old_run_can_be_retried(project: Path) -> None:

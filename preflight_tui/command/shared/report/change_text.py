@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from preflight.events import Change
+from preflight.events import Change, format_bytes
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.views.diff import diff_lines
@@ -20,6 +20,7 @@ _MAX_PATHS = 6
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
 _MAX_LINE_CHARS = 300
 _ATTRIBUTE = re.compile(r" \((mode|owner|group)\)$")
+_SIZE_AND_DIGEST = re.compile(r"(\d{1,20}) bytes, sha256 [0-9a-f]+")
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
 
@@ -98,7 +99,7 @@ class ChangeText:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
             layout.is_shortened = True
-        changes = [] if outlook.behind_links else group.changes
+        changes = () if outlook.behind_links else group.changes
         if task.is_action and group.module == "file" and group.sign == "+":  # our own content
             layout.is_shortened = True
             paths = dict.fromkeys(_ATTRIBUTE.sub("", change.path) for change in changes)
@@ -117,7 +118,12 @@ class ChangeText:
         """Return a path with the lines that differ."""
         head, *body = [self._short(line) for line in diff_lines([change]) if line]
         head = [(text, "" if style == "bold" else style) for text, style in head]
-        if change.before is not None and change.after is not None:
+        sides = [side for side in (change.before, change.after) if side is not None]
+        sizes = [found[1] for side in sides if (found := _SIZE_AND_DIGEST.fullmatch(side))]
+        if sizes and len(sizes) == len(sides):
+            text = " to ".join(dict.fromkeys(format_bytes(int(size)) for size in sizes))
+            return [[*head, (f": {text}", "muted")]]
+        if len(sides) == 2:
             return [head, *(line for line in body if text_of(line)[0] in "+-\\")]
         if len(body) == 1 and "\n" not in (change.before or change.after or ""):
             return [[*head, (f": {text_of(body[0])[1:]}", "muted")]]  # such as "a directory"

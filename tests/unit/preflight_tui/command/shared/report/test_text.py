@@ -79,6 +79,16 @@ def test_a_built_in_action_is_one_task_with_its_steps_on_request():
     assert "  Launcher on a:" in report(collect(["a"], events, in_full=True))
 
 
+def test_a_transferred_file_has_its_size_and_no_digest():
+    old, new = (f"{size} bytes, sha256 {'a' * 32}" for size in (2000, 3_000_000))
+    changes = [Change(path="/a", before=old, after=new), Change(path="/b", after=new)]
+    event = TaskFinished(target="a", task="t", status="changed", changes=changes)
+    assert report(collect(["a"], [event]))[1:3] == [
+        "    /a  changed: 2.0 kB to 3.0 MB",
+        "    /b  new: 3.0 MB",
+    ]
+
+
 def test_causes_that_differ_only_by_address_are_one():
     events = []
     for number, name in enumerate(FLEET):
