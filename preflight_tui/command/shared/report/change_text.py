@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from preflight.events import Change, format_bytes
+from preflight.events import Change
+from preflight.events.types import format_bytes
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.views.diff import diff_lines
