@@ -4,7 +4,7 @@
 #   powershell/     PowerShell 7 for Windows
 #   wheels/         Windows wheels of the project's dependencies, at the pinned versions
 #   site-packages/  those wheels, installed
-#   pyinstaller/    PyInstaller for Windows, to build an app with
+#   quiz/           a PyInstaller build that fails without its questions.json
 #   prefix/         an initialised Wine prefix, which tests clone
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -59,10 +59,17 @@ if [ ! -e "$prng" ]; then
     ld -m i386pep --shared -e 0 -o "$prng" prng.def
 fi
 
-if [ ! -d pyinstaller ]; then
-    rm -rf pyinstaller.new
-    uv pip install -q --python-platform windows --python-version 3.12 --target pyinstaller.new 'pyinstaller==6.*'
-    mv pyinstaller.new pyinstaller
+if [ ! -d quiz ]; then
+    rm -rf pyinstaller
+    uv pip install -q --python-platform windows --python-version 3.12 --target pyinstaller 'pyinstaller==6.*'
+    cd pyinstaller
+    echo 'open("questions.json")' >quiz.py
+    # Python in Wine needs pipes or a terminal as its standard streams.
+    : | PYTHONPATH="Z:$PWD" wine ../python/python.exe -m PyInstaller --log-level ERROR --windowed quiz.py 2>&1 | cat
+    wineserver -w
+    cd ..
+    mv pyinstaller/dist/quiz quiz
+    rm -r pyinstaller
 fi
 
 requirements=$(cd "$root" && uv pip compile -q --no-header --no-annotate \

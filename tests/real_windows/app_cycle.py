@@ -1,5 +1,6 @@
 """Deploy an app, kill it, break it, go back and remove it, in the desktop that runs this test."""
 
+import ctypes
 import getpass
 import json
 import shutil
@@ -7,15 +8,23 @@ import sys
 
 from tests.real_windows.trial import StepFailed
 from tests.support.folders import read_tree, write_tree
+from tests.support.waiting import wait_until
 
 NAME = "preflight-trial"
 LOG = rf"C:\Program Files\Preflight Apps\{NAME}\log\{NAME}.log"
 STUB = b'@start "" /b "%PYTHON%" trial-app.py\r\n'
+# The firewall ignores a listener on 127.0.0.1. This one accepts no connection.
 WINDOW = b"""
-import ctypes
-with open("film"):
-    ctypes.windll.user32.MessageBoxW(None, "A test of preflight", "Exhibit", 0)
+import socket, tkinter
+with open("film"), socket.create_server(("", 0)):
+    tkinter.Tk().mainloop()
 open("closed", "w").close()
+"""
+MESSAGE_BOX = b"import ctypes; ctypes.windll.user32.MessageBoxW(None, 'no film', 'Error', 0x10)"
+# Electron shows this kind of box.
+TASK_DIALOG = b"""
+import ctypes
+ctypes.windll.comctl32.TaskDialog(None, None, "Error", "It failed", "no module", 1, None, None)
 """
 GOOD = {"start.cmd": STUB, "trial-app.py": WINDOW, "film": b"1"}
 BAD = {**GOOD, "trial-app.py": b"raise SystemExit('no licence')", "film": b"22", "plugin": b""}
@@ -35,7 +44,6 @@ def run_own_app(trial):
             "environment": {"PYTHON": rf"{sys.base_prefix}\python.exe"},
             "build": "build",
             "folder": str(dest),
-            "keep": ["closed"],
             "state": state,
         }
         playbook = {"tasks": [{"uses": "preflight/windows-app", "with": inputs}]}
@@ -45,19 +53,24 @@ def run_own_app(trial):
         return trial.apply(f"app-{step}", "app.yml", "-t", "shop")
 
     try:
+        rules = trial.fixture("list-python-rules")
         deploy("first", GOOD)
         first = _only_copy()
+        _expect(_focused_process() == first.pid, "the app does not have the focus")
+        _expect(trial.fixture("list-python-rules") == rules, "the listener has got a firewall rule")
+        trial.fixture("expect-no-firewall-prompt")
         first.kill()
-        first.wait()
-        trial.preflight("app-killed", "health", "app.yml", "-t", "shop")
+        wait_until(lambda: _focused_process() in {app.pid for app in _copies()} - {first.pid})
         _only_copy()
+        health = ("health", "app.yml", "-t", "shop")
+        _expect_failure("in its first hour", trial.preflight, "app-killed", *health)
+        status = trial.run("app-status", ["preflight-app.cmd", "status", "--json"], None)
+        crashes = {app["name"]: app["crashes"] for app in json.loads(status)}
+        _expect(crashes[NAME] == 1, status)
 
-        try:
-            deploy("bad", BAD)
-        except StepFailed as failure:
-            _expect("times in a row" in str(failure), str(failure))
-        else:
-            raise StepFailed("a build that crashes was healthy")
+        _expect_failure("Error: no film", deploy, "box", {**GOOD, "trial-app.py": MESSAGE_BOX})
+        _expect_failure("no module", deploy, "dialog", {**GOOD, "trial-app.py": TASK_DIALOG})
+        _expect_failure("has crashed", deploy, "bad", BAD)
         trial.preflight("app-log", "fetch", "-t", "shop", LOG)
         (log,) = (trial.project / "fetched").rglob(f"{NAME}.log")
         _expect(b"no licence" in log.read_bytes(), "the log lacks the app's output")
@@ -84,6 +97,21 @@ def _only_copy():
     copies = _copies()
     _expect(len(copies) == 1, f"{len(copies)} copies of the app run")
     return copies[0]
+
+
+def _focused_process():
+    user32, pid = ctypes.windll.user32, ctypes.c_ulong()
+    user32.GetWindowThreadProcessId(user32.GetForegroundWindow(), ctypes.byref(pid))
+    return pid.value
+
+
+def _expect_failure(text, step, *arguments):
+    try:
+        step(*arguments)
+    except StepFailed as failure:
+        _expect(text in str(failure), str(failure))
+    else:
+        raise StepFailed(f"the app was healthy, instead of failing with {text!r}")
 
 
 def _expect(condition, problem):

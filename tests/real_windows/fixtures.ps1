@@ -38,6 +38,14 @@ switch ($Step) {
             $detection.InitialDetectionTime.ToString('s') + ' ' + $threat.ThreatName
         }
     }
+    'list-python-rules' {
+        Get-NetFirewallApplicationFilter | Where-Object { $_.Program -like '*python.exe' } | ForEach-Object { $_.InstanceID } | Sort-Object
+    }
+    'expect-no-firewall-prompt' {
+        if (Get-NetFirewallProfile -PolicyStore ActiveStore | Where-Object { "$($_.NotifyOnListen)" -eq 'True' }) {
+            throw 'the firewall still prompts'
+        }
+    }
     'create-share' {
         Remove-Share
         $password = ConvertTo-SecureString -String $env:TRIAL_PASSWORD -AsPlainText -Force

@@ -119,7 +119,8 @@ def copy_from_share(trial):
     (source / "build.bin").write_bytes(os.urandom(100_000))
     try:
         trial.fixture("create-share", folder=source, password=trial.passwords["share"])
-        trial.apply("share", "share.yml", "-e", f"source={source}", "-e", f"dest={dest}")
+        for run in ("share", "share-again"):  # a connection that was left open breaks the next
+            trial.apply(run, "share.yml", "-e", f"source={source}", "-e", f"dest={dest}")
     finally:
         trial.fixture("remove-share")
     _expect_copy(source / "build.bin", dest / "build.bin")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from contextlib import AbstractAsyncContextManager, nullcontext
 from typing import Protocol, runtime_checkable
 
 from preflight.interfaces.target import Become
@@ -12,9 +13,14 @@ from preflight.interfaces.target import Become
 class ShareTarget(Protocol):
     """A target that connects to ``become.share`` when an operation first needs it."""
 
-    async def disconnect_shares(self) -> None:
-        """End those connections. A failure to do so is not raised."""
+    def using_shares(self) -> AbstractAsyncContextManager[None]:
+        """Disconnect the shares when the last such block ends. A failure to do so is ignored."""
         ...
+
+
+def using_shares(target: object) -> AbstractAsyncContextManager[None]:
+    """Return the block of :class:`ShareTarget`, which does nothing on other targets."""
+    return target.using_shares() if isinstance(target, ShareTarget) else nullcontext()
 
 
 def share_error(become: Become) -> str:

@@ -2,11 +2,7 @@
 
 import json
 import os
-import re
 import shutil
-import subprocess
-from contextlib import contextmanager
-from importlib.resources import files
 
 import psutil
 import pytest
@@ -16,18 +12,17 @@ from preflight.errors import ModuleError
 from tests.support.command import preflight
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
-from tests.support.labs import QUICK_PWSH, require_lab
 from tests.support.pages import blocks
 from tests.support.waiting import wait_until
+from tests.support.windows.apps import ACTION, WineApp
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import write_project
-from tests.support.wine import TIMEOUT_S, terminal, wine_prefix
+from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 
-ACTION = files("preflight.project.actions") / "windows-launcher"
 TEXT = 'größe & "it\'s" %PATH% \\'
 STUB = b"""
 import subprocess, sys
@@ -57,22 +52,11 @@ window.mainloop()
 """
 
 
-class Show:
-    """An app in Wine, installed by hand, since Wine has no Task Scheduler or access rules."""
-
+class Show(WineApp):
     def __init__(self, wine):
-        self.wine, self.dest = wine, wine.drive_c / "Show"
-        self.folder = wine.drive_c / "Program Files/Preflight Apps/show"
-        settings = {"folder": "C:/Show", "command": wine.python_exe, "args": ["stub.py", TEXT, ""]}
-        write_tree(self.folder, {"log/show.log": b""})
-        (self.folder / "settings.json").write_text(json.dumps(settings))
+        settings = {"command": wine.python_exe, "args": ["stub.py", TEXT, ""]}
+        super().__init__(wine, settings, Healthy=2, Window=2)
         (self.folder / "environment.json").write_text(json.dumps({"TITLE": TEXT}))
-        script = (ACTION / "preflight-app.ps1").read_text()
-        script = re.sub(r"(?m)^(\$(Healthy|Window)Seconds) = \d+", r"\1 = 2", script)
-        (self.folder.parent / "preflight-app.ps1").write_text(script)
-        command = yaml.safe_load((ACTION / "action.yml").read_text())["tasks"][1]["file"]["content"]
-        command = command.replace("powershell.exe", "pwsh.exe")
-        (wine.drive_c / "windows/preflight-app.cmd").write_text(command)
 
     def build(self, version):
         program = (self.wine.drive_c / "windows/system32/ping.exe").read_bytes()
@@ -96,33 +80,6 @@ class Show:
         wait_until(lambda: pages.read_text().count("\n") == number, self.log, TIMEOUT_S)
         wait_until(lambda: len(self.processes("browser.py")) == 1, self.log, TIMEOUT_S)
         return json.loads(pages.read_text().splitlines()[-1])
-
-    @contextmanager
-    def launcher(self):
-        command = ["wine", "cmd", "/c", "preflight-app", "run", "show"]
-        with (
-            terminal() as (tty, self.screen, _),
-            subprocess.Popen(command, env=self.wine.env, stdin=tty, stdout=tty, stderr=tty) as cmd,
-        ):
-            try:
-                yield cmd
-            finally:
-                cmd.kill()
-
-    def log(self):
-        logs = sorted(self.folder.glob("log/show.log*"), reverse=True)
-        return "".join(log.read_text(errors="replace") for log in logs)
-
-    def wait_for(self, text, count=1):
-        """Wait until the log has the text this often, or with ``None`` at all."""
-
-        def is_logged():
-            return text in self.log() if count is None else self.log().count(text) == count
-
-        def context():
-            return f"{self.log()[-3000:]}\n{self.screen}"
-
-        wait_until(is_logged, context, TIMEOUT_S, poll_s=0.2)
 
     def processes(self, word):
         return [
@@ -170,11 +127,11 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
                 (saved,) = (wine.drive_c / "Show.saved").iterdir()
                 assert os.listdir(saved) == ["saves"]
                 assert (saved / "saves/größe").read_bytes() == b"9"
-                with pytest.raises(ModuleError, match="times in a row"):
+                show.wait_for("ended with exit code 7", None)
+                with pytest.raises(ModuleError, match=r"has crashed .*\(exit code 7\)"):
                     await control("health", "show")
                 await control("pause")
                 show.wait_for("no licence", None)
-                show.wait_for("ended with exit code 7", None)
                 assert len(show.log()) < 6_000_000
 
                 with pytest.raises(ModuleError, match="show is paused"):
@@ -193,7 +150,7 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
                 (browser,) = show.processes("browser.py")
                 wait_until(lambda: "pythonw has a window" in show.log(), show.log, TIMEOUT_S)
                 browser.kill()
-                show.wait_for("only processes without a window are left")
+                show.wait_for("only a script or helpers are left")
                 show.browser_start(2)
 
                 await control("remove", "show")
@@ -274,26 +231,3 @@ def test_manual_deploys_an_app_from_a_share(server, tmp_path):
     assert preflight(tmp_path, "check", "site.yml", "--exit-code").code == 0
     tasks[0]["sync"]["app"] = "palyer"
     assert "there is no app 'palyer'; this machine has: player" in deploy(b"333")
-
-
-def test_launcher_explains_what_it_refuses(tmp_path):
-    script = shutil.copy(ACTION / "preflight-app.ps1", tmp_path)
-    build = write_tree(tmp_path / "build", {"Show 1/game.exe": b""})
-    settings = json.dumps({"folder": str(build), "command": "game"}).encode()
-    write_tree(tmp_path / "show", {"next/settings.json": settings, "stopped": b""})
-    for name, file in (("old", "settings.json"), ("new", "next/settings.json")):
-        folder = write_tree(tmp_path / "builds" / name, {"game.exe": b"1"})
-        settings = json.dumps({"folder": str(folder), "command": "game"}).encode()
-        write_tree(tmp_path / name, {file: settings})
-    pwsh = require_lab("pwsh") / "powershell/pwsh"
-    env = {**os.environ, **QUICK_PWSH, "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}
-    for args, message in {
-        "start new": "new would be a second copy of old",
-        "restart show": "show is stopped",
-        "start-afresh show": "game.exe, so correct command, or raise strip_components",
-        "pause show": "leave out the name",
-    }.items():
-        command = [pwsh, "-NoProfile", "-File", script, *args.split()]
-        result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
-        assert result.returncode == 1
-        assert message in result.stderr

@@ -45,10 +45,15 @@ async def test_logs_in_once_per_agent_and_tries_a_wrong_password_once(server):
             await target.call(ECHO, {}, become=Become(share="nas", user="a", password="b"))
         with pytest.raises(TargetError, match="outcome is unknown"):
             await target.call(script("end", "Stop-Process -Id $PID"), {})
+        async with target.using_shares():  # a task in the background
+            async with target.using_shares():
+                await target.call(ECHO, {}, become=right)
+            assert server.machine.path("C:/Share").is_symlink()
+        assert not server.machine.path("C:/Share").is_symlink()
         await target.call(ECHO, {}, become=right)
     assert not server.machine.path("C:/Share").is_symlink()
-    first, second, third = server.machine["share_logins"]["attempts"]
-    assert first == second != third
+    first, second, third, fourth = server.machine["share_logins"]["attempts"]
+    assert first == second != third == fourth
 
 
 def test_another_user_does_not_inherit_the_share():

@@ -12,7 +12,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Collection
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import partial
 from typing import cast
 
@@ -31,7 +31,7 @@ from preflight.interfaces.module import (
     TaskContext,
     VerificationError,
 )
-from preflight.interfaces.shares import ShareTarget
+from preflight.interfaces.shares import using_shares
 from preflight.interfaces.target import Become
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
@@ -122,8 +122,10 @@ class TaskRun:
         if timeout is not None:
             loop = asyncio.get_running_loop()
             timer = loop.call_later(timeout, control.cancel, self._path, "timeout")
+        has_share = "share" in (self._spec.become or ())
+        shares = using_shares(self._context.target) if has_share else nullcontext()
         try:
-            async with control.scope(self._path) as cancel_scope:
+            async with shares, control.scope(self._path) as cancel_scope:
                 if not is_triggered:
                     return await self._skip_for_now(Reason.NOTHING_CHANGED, cancel_scope)
                 try:
@@ -141,9 +143,6 @@ class TaskRun:
         finally:
             if timer is not None:
                 timer.cancel()
-            target = self._context.target
-            if "share" in (self._spec.become or ()) and isinstance(target, ShareTarget):
-                await target.disconnect_shares()
 
     def prepare_check(self, cancel_scope: CancelScope) -> PreparedCheck | None:
         """Prepare the check for prefetching, or return ``None`` if the task will be skipped.

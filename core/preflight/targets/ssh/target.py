@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractAsyncContextManager, suppress
 from types import CoroutineType, TracebackType
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from preflight.errors import Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
-from preflight.interfaces.shares import ShareTarget
+from preflight.interfaces.shares import using_shares
 from preflight.interfaces.target import (
     Account,
     Become,
@@ -130,10 +130,9 @@ class SshTarget:
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
         return await session.call(script, params, on_line=on_line, on_kill=on_kill, become=become)
 
-    async def disconnect_shares(self) -> None:
-        """Disconnect the shares of a Windows target."""
-        if isinstance(self._session, ShareTarget):
-            await self._session.disconnect_shares()
+    def using_shares(self) -> AbstractAsyncContextManager[None]:
+        """See :class:`ShareTarget`."""
+        return using_shares(self._session)
 
     @property
     def supports_folders(self) -> bool:

@@ -55,6 +55,7 @@ class WindowsTarget:
         self._facts: dict[str, object] | None = None
         self._sessions: dict[Become | None, Session] = {}
         self._rejected: dict[Become, TargetError] = {}
+        self._share_users = 0
         self._opening = asyncio.Lock()
 
     @property
@@ -76,18 +77,32 @@ class WindowsTarget:
         self, kind: type[BaseException] | None, exc: BaseException | None, tb: TracebackType | None
     ) -> None:
         try:
-            await self.disconnect_shares()
+            await self._disconnect_shares()
         finally:
             sessions, self._sessions = self._agents(), {}
             await run_shielded(_close_all(sessions), within_s=CLOSE_S * (len(sessions) + 1))
 
-    async def disconnect_shares(self) -> None:
-        """Disconnect the shares that ``become`` has connected, even during a cancel."""
+    @asynccontextmanager
+    async def using_shares(self) -> AsyncGenerator[None]:
+        """See :class:`ShareTarget`."""
+        self._share_users += 1
+        try:
+            yield
+        finally:
+            self._share_users -= 1
+            await self._disconnect_shares()
+
+    async def _disconnect_shares(self) -> None:
+        """Disconnect the shares, even during a cancel, unless a background task needs one."""
+
+        async def disconnect(become: Become) -> None:
+            async with self._opening:
+                if not self._share_users and self._is_open(become):
+                    await disconnect_share(self._sessions.pop(become), become)
+
         for become in [become for become in self._sessions if become and become.share]:
-            session = self._sessions.pop(become)
-            if session.lost is None:
-                with suppress(TimeoutError):
-                    await run_shielded(disconnect_share(session, become), within_s=CLOSE_S)
+            with suppress(TimeoutError):
+                await run_shielded(disconnect(become), within_s=CLOSE_S)
 
     async def facts(self) -> dict[str, object]:
         """Return the facts, which are gathered once."""

@@ -19,7 +19,7 @@
 #   paused        an app that ends is not restarted
 #
 # The launcher puts itself into a job object. The app is every other process in that job, and ends
-# with the launcher. Watch-App decides which of them is the exhibit.
+# with the launcher. Test-Exhibit decides which of them is the exhibit.
 #
 # Functions act on the app in $Name and $App, which Invoke-ForApp sets to another.
 $ErrorActionPreference = 'Stop'
@@ -39,7 +39,7 @@ $PatienceSeconds = 120  # for a launcher or an app to come up
 $BootSeconds = 600      # up to this uptime, a sign-in may still be on its way
 $Bystanders = 'crash.?(pad|hand|help|report)|^(WerFault|conhost)$'  # do not keep an app running
 $Shells = 'cmd', 'powershell', 'pwsh', 'wscript', 'cscript'
-$DeliberateCodes = 0, 1, -1  # a script's taskkill gives 1, and its Stop-Process -1
+$KillCodes = 1, -1      # of taskkill and Stop-Process
 $SettingsFiles = 'environment.json', 'settings.json'
 $ExitHints = @{
     C0000005 = 'an access violation'
@@ -183,7 +183,9 @@ namespace Preflight
         public readonly long Created;
         public readonly string Name;
         public long Area;  // of its largest window so far
+        public long LastChildCreated;
         public int ExitCode;
+        public bool HasFailed;
 
         [DllImport("kernel32.dll")] static extern IntPtr OpenProcess(int access, bool inherit, int id);
         [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
@@ -668,6 +670,10 @@ function Update-Focus([hashtable]$Focus, [object[]]$Windows) {
 function Update-ProcessMap([hashtable]$Living) {
     foreach ($process in @($Living.Values)) {
         if ($process.HasEnded()) {
+            # Its script may have killed it on purpose, unless that is a batch file which was waiting for it.
+            $parent = $Living[$process.ParentId]
+            $wasAwaited = $parent.Name -eq 'cmd' -and $parent.LastChildCreated -eq $process.Created
+            $process.HasFailed = $process.ExitCode -and ($wasAwaited -or $process.ExitCode -notin $KillCodes)
             $Living.Remove($process.Id)
             $process.Close()
             $process
@@ -678,6 +684,11 @@ function Update-ProcessMap([hashtable]$Living) {
             $process = [Preflight.AppProcess]::new($id)
             if ($process.Name -match $Bystanders -or $process.HasEnded()) { $process.Close() }
             else { $Living[$id] = $process }
+        }
+    }
+    foreach ($process in $Living.Values) {
+        if ($parent = $Living[$process.ParentId]) {
+            $parent.LastChildCreated = [Math]::Max($parent.LastChildCreated, $process.Created)
         }
     }
 }
@@ -697,7 +708,7 @@ function Update-WindowArea([hashtable]$Living, [object[]]$Windows) {
 function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
     $isClean = $Ended.ExitCode -eq 0
     $isEarly = (Get-Clock) - $Status.started -lt $StableSeconds
-    if (-not $Ended.Area -and ($Ended -ne $Command -or $isEarly)) {
+    if (-not $Ended.Area -and ($Ended -ne $Command -or $isEarly -or $Ended.Name -in $Shells)) {
         return $false  # a helper, or a stub
     }
     if ($Living[$Ended.ParentId].Area -or $Living[$Command.Id].Area) {
@@ -708,7 +719,7 @@ function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
     }
     foreach ($other in $Living.Values) {
         $isNext = $other.Area -and $other.Created -gt $Ended.Created
-        if ($isNext -and $other.Area -ge $Ended.Area -and $Ended.ExitCode -in $DeliberateCodes) {
+        if ($isNext -and $other.Area -ge $Ended.Area -and -not $Ended.HasFailed) {
             return $false  # the script has replaced it
         }
         if ($isClean -and ($other.Area -gt $Ended.Area -or ($isNext -and $isEarly))) {
@@ -718,33 +729,43 @@ function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
     $true
 }
 
-# Return the exit code and the time of the exhibit's end, or nothing if it is to be closed.
-# After a deliberate end, a script has some time to open its next window.
+# Take note of the processes that have ended. Return the exit code and the time once the exhibit is
+# gone for good: unless it has failed, a script has some time to open its next window.
+function Find-End([hashtable]$Run) {
+    $now = Get-Clock
+    foreach ($process in @(Update-ProcessMap $Run.living)) {
+        $isCommand = $process -eq $Run.command
+        if ($isCommand -or $process.Area -or -not $Run.living.Count) {
+            Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)".TrimStart()
+        }
+        $Run.lastEnd = @{ code = $process.ExitCode; time = $now }
+        $isExhibit = Test-Exhibit $process $Run.living $Run.command
+        if (($isCommand -and $process.ExitCode) -or ($isExhibit -and $process.HasFailed)) {
+            return $Run.lastEnd
+        }
+        if ($isExhibit -and -not $Run.exhibitEnd.code) {
+            $Run.exhibitEnd = $Run.lastEnd
+        }
+    }
+    # A batch file that runs no program has come to a "pause".
+    $Run.isDown = $Run.exhibitEnd -or -not @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' }).Count
+    $end = if ($Run.exhibitEnd) { $Run.exhibitEnd } else { $Run.lastEnd }
+    if ((-not $Run.living.Count -and -not (Find-AppProcess)) -or ($Run.exhibitEnd -and (Test-File 'log/paused'))) {
+        return $end
+    }
+    if ($Run.isDown -and $now - $end.time -ge $WindowSeconds) {
+        Write-Log 'only a script or helpers are left'
+        return $end
+    }
+}
+
+# Return the exhibit's end, or nothing if it is to be closed.
 function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
+    $run = @{ command = $Command; living = $Living; lastEnd = @{ code = 0; time = Get-Clock } }
     $focus = @{}
-    $end, $lastCode, $probeDue = $null, 0, 0
+    $probeDue = 0
     while (-not (Test-NewRequest)) {
-        foreach ($process in @(Update-ProcessMap $Living)) {
-            $lastCode = $process.ExitCode
-            if ($process -eq $Command -or $process.Area -or -not $Living.Count) {
-                Write-Log "$($process.Name) ended with $(Format-ExitCode $lastCode)".TrimStart()
-            }
-            if ($process -eq $Command -and $lastCode) {
-                return @{ code = $lastCode; time = Get-Clock }
-            }
-            if (-not $end.code -and (Test-Exhibit $process $Living $Command)) {
-                $end = @{ code = $lastCode; time = Get-Clock }
-            }
-        }
-        if (-not $Living.Count -and -not (Find-AppProcess)) {
-            if ($end) { return $end }
-            return @{ code = $lastCode; time = Get-Clock }
-        }
-        if ($end -and ($end.code -notin $DeliberateCodes -or (Test-File 'log/paused'))) {
-            return $end
-        }
-        if ($end -and (Get-Clock) - $end.time -ge $WindowSeconds) {
-            Write-Log 'only a script or helpers are left'
+        if ($end = Find-End $run) {
             return $end
         }
         if ($MissingPage -and (Get-Clock) -ge $probeDue -and -not (Test-File 'log/paused')) {
@@ -754,16 +775,15 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
             }
             $probeDue = (Get-Clock) + $ProbeSeconds
         }
-
         $windows = [Preflight.AppWindow]::Of([int[]]@($Living.Keys))
         foreach ($process in Update-WindowArea $Living $windows) {
             Write-Log "$($process.Name) has a window"
-            $end = $null
+            $run.exhibitEnd = $null
         }
         Update-Focus $focus $windows
         $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
         if ($box = Find-ErrorBox $windows) { Write-ErrorBox $box }
-        elseif ($isUp -and -not $end) { Set-Phase 'running' }
+        elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
         else { Set-Phase 'windowless' }
         Start-Sleep -Milliseconds 250
     }
@@ -1293,7 +1313,9 @@ function Format-StatusTable([object[]]$Reports) {
         $width = ($rows | ForEach-Object { $_[$column].Length } | Measure-Object -Maximum).Maximum
         $format += "{$column,-$width}  "
     }
-    $rows | ForEach-Object { "$format{4}" -f $_ }
+    foreach ($row in $rows) {
+        "$format{4}" -f [object[]]$row
+    }
 }
 
 # The settings of another account's app cannot be seen.

@@ -1,0 +1,181 @@
+"""What the Windows launcher makes of real programs in Wine. The tests share one launcher."""
+
+import json
+import re
+import shutil
+import socket
+import time
+import uuid
+from contextlib import suppress
+
+import pytest
+
+from tests.support.folders import write_tree
+from tests.support.labs import require_lab
+from tests.support.waiting import wait_until
+from tests.support.windows.apps import WineApp
+from tests.support.wine import TIMEOUT_S, windows_path, wine_prefix
+from tests.support.x11 import x_server
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_group("launcher")]
+
+# window.py NAME SIZE [KIND] opens a window without activating it. It ends abruptly, with the exit
+# code that appears in the file NAME.end.
+WINDOW = b"""
+import ctypes, os, sys, time
+user32, (name, size, *kind) = ctypes.windll.user32, sys.argv[1:]
+def create(kind, style, size, parent=0, id=0):
+    return user32.CreateWindowExW(0, kind, name, style, 0, 0, size, size, parent, id, None, None)
+window = create("#32770" if kind else "STATIC", 0xC80000, int(size))
+if kind:
+    create("STATIC", 0x50000003, 20, window)
+    create("STATIC", 0x50000000, 20, window, 0xFFFF)
+    create("BUTTON", 0x50000000, 20, window, 1000)
+user32.ShowWindow(window, 4)
+message, had_focus = ctypes.create_string_buffer(64), False
+while not os.path.exists(name + ".end"):
+    while user32.PeekMessageW(message, None, 0, 0, 1):
+        user32.DispatchMessageW(message)
+    if not user32.IsWindow(window):
+        sys.exit()
+    if not had_focus and (had_focus := user32.GetForegroundWindow() == window):
+        print(name, "has the focus")
+    time.sleep(0.05)
+with open(name + ".end") as file:
+    code = int(file.read())
+os.remove(name + ".end")
+print("last words of", name)
+os._exit(code)
+"""
+
+
+class Exhibit(WineApp):
+    def start(self, command, *args, age_s=None, **settings):
+        """Deploy by the launcher's files, which saves the seconds of starting a PowerShell."""
+        request = str(uuid.uuid4())
+        write_tree(self.folder, {"held": b"", "new": request.encode()})
+        (self.folder / "new").replace(self.folder / "request")
+        self.wait_status(request=request)
+        settings |= {"folder": "C:/Show", "command": command, "args": args}
+        files = {"settings.json": json.dumps(settings).encode(), "log/show.log": b""}
+        if age_s:
+            files["log/first-start"] = f"{request} {int(time.time()) - age_s}".encode()
+        write_tree(self.folder, files)
+        (self.folder / "held").unlink()
+
+    def start_batch(self, *lines):
+        text = "\n".join(lines).replace("WINDOW", f"{self.wine.python_exe} window.py")
+        (self.dest / "start.bat").write_text(f"@echo off\n{text}\n", newline="\r\n")
+        self.start("start.bat")
+
+    def end(self, name, code):
+        (self.dest / "code").write_text(str(code))
+        (self.dest / "code").replace(self.dest / f"{name}.end")
+
+    def wait_status(self, **expected):
+        status = {}
+
+        def matches():
+            with suppress(OSError, ValueError):
+                status.update(
+                    json.loads((self.folder / "log/status").read_text().partition(" ")[2])
+                )
+                return expected.items() <= status.items()
+
+        wait_until(matches, lambda: f"{status}\n{self.log()}\n{self.screen}", TIMEOUT_S)
+        return status
+
+    def control(self, *args):
+        return self.wine.run("cmd", "/c", "preflight-app", *args, "2>&1").stdout
+
+
+@pytest.fixture(scope="module")
+def app(tmp_path_factory):
+    prefix = tmp_path_factory.mktemp("launcher") / "prefix"
+    with x_server(":94", "640x480"), wine_prefix(prefix, DISPLAY=":94") as wine:
+        app = Exhibit(wine, {}, Healthy=0, Close=0, Server=1, Probe=1)
+        write_tree(app.dest, {"window.py": WINDOW})
+        write_tree(app.folder, {"held": b""})
+        with app.launcher():
+            yield app
+
+
+def test_after_the_first_hour_only_a_second_crash_is_unhealthy(app):
+    app.start(app.wine.python_exe, "window.py", "show", "200", age_s=3700)
+    app.end("show", 0)
+    app.wait_for("starting", 2)
+    app.end("show", 7)
+    assert app.wait_status(crashes=1, cause="exit code 7")["unhealthyUntil"] == 0
+    app.end("show", 0xC0000135 - 2**32)
+    app.wait_status(crashes=2)
+    health = app.control("health", "show")
+    assert re.search(r"crashed 2 times, last .* \(exit code 0xC0000135: a DLL is missing", health)
+    assert app.log().count("last words of show") == 3
+
+
+def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(app):
+    app.start_batch("start /b WINDOW tracker 150", "WINDOW show 300", "WINDOW again 300")
+    app.wait_for("has a window", 2)
+    app.wait_for("show has the focus")
+    app.end("show", 1)
+    app.wait_for("show has the focus", 2)
+    write_tree(app.folder, {"build": "größe-1.4.zip 3f9a1c2b\n".encode()})
+    (row,) = json.loads(app.control("status", "--json"))
+    assert (row["state"], row["crashes"], row["build"]) == (
+        "unhealthy",
+        1,
+        "größe-1.4.zip 3f9a1c2b",
+    )
+
+
+def test_splash_closed_helper_and_dialog_are_no_faults(app):
+    app.start_batch("start /b WINDOW tracker 150", "WINDOW splash 400", "WINDOW quiz 300 dialog")
+    app.wait_for("has a window", 2)
+    app.end("splash", 0)
+    app.wait_for("quiz has the focus")
+    app.end("tracker", 0)
+    app.wait_for("ended with exit code 0", 2)
+    assert re.search(r"show  healthy  \d+ \w+ +0 ", app.control("status"))
+    assert app.log().count("starting") == 1
+
+
+def test_error_boxes_of_a_pyinstaller_build_are_quoted(app):
+    program = require_lab("wine") / "quiz/quiz.exe"
+    assert program.exists(), "the Wine lab is outdated: run tests/labs/wine.sh"
+    shutil.copy(program, app.dest / "without-dll.exe")
+    app.start(windows_path(program))
+    app.wait_status(phase="error-box")
+    health = app.control("health", "show")
+    assert re.search(r'show shows an error box: "Unhandled exception.*questions\.json', health)
+    app.start("without-dll")
+    assert "Failed to load Python DLL" in app.wait_status(phase="error-box")["detail"]
+
+
+def test_script_document_and_jar_as_the_command(app):
+    files = {"a b.ps1": b'"got $args"', "a b.toe": b"import sys; print(sys.argv)", "a.jar": b"PK"}
+    write_tree(app.dest, files)
+    app.start("a b.ps1", "one & two")
+    app.wait_for("got one & two", None)
+    app.start("a b.toe", "one")
+    app.wait_for("cannot start: no program opens .toe files", None)
+    opener = f'"{app.wine.python_exe}" "%1"'
+    for key, value in {r"Touch\shell\open\command": opener, ".toe": "Touch"}.items():
+        app.wine.run("reg", "add", rf"HKCR\{key}", "/ve", "/d", value)
+    app.wait_for(str([r"C:\Show\a b.toe", "one"]), None)
+    app.start("a.jar", "one")
+    app.wait_for("cannot start: a .jar file needs Java", None)
+    write_tree(app.wine.drive_c, {"windows/java.cmd": b"@echo java %*"})
+    app.wait_for(r"java -jar C:\Show\a.jar one", None)
+
+
+def test_browser_waits_for_its_server_and_restarts_when_that_comes_late(app):
+    with socket.socket() as server:
+        server.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{server.getsockname()[1]}"
+        app.start(app.wine.python_exe, "window.py", "page", "200", page=f"http://{address}/a")
+        app.wait_for("has a window")
+        assert app.log().splitlines()[0].endswith(f"waiting for {address}")
+        server.listen()
+        app.wait_for("has a window", 2)
+    assert app.wait_status(phase="running")["crashes"] == 0
+    assert app.log().count("waiting for") == 1

@@ -1,0 +1,169 @@
+"""The parts of ``preflight-app`` and ``windows-app`` that need no desktop."""
+
+import fcntl
+import json
+import os
+import shutil
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+
+import pytest
+
+from tests.support.folders import write_tree
+from tests.support.labs import QUICK_PWSH, require_lab
+from tests.support.waiting import wait_until
+from tests.support.windows.apps import ACTION
+
+# Stand-ins for the module NetSecurity. Any other of its commands, such as a new rule, would fail.
+FIREWALL = r"""
+$prompts = @{ Domain = 'False'; Private = 'True'; Public = 'NotConfigured' }
+$rules = Get-Content rules.json | ConvertFrom-Json -AsHashtable
+function Get-NetFirewallProfile { $prompts.Keys | % { @{ Name = $_; NotifyOnListen = $prompts[$_] } } }
+function Set-NetFirewallProfile($Name, $NotifyOnListen) { $prompts[$Name] = $NotifyOnListen }
+function Get-NetFirewallRule($Name) { @($rules.Keys) -like $Name | % { @{ Name = $_; Action = $rules[$_] } } }
+function Remove-NetFirewallRule($InputObject) { $rules.Remove($InputObject.Name) }
+$env:FOLDER, $env:COMMAND = 'C:/Apps/show', 'node'
+$before = ./firewall.ps1
+./firewall.ps1 change
+ConvertTo-Json @($before.needs_change, (./firewall.ps1).needs_change, @($prompts.Values), $rules)
+"""  # noqa: E501
+
+
+@pytest.fixture
+def pwsh(tmp_path):
+    """Run PowerShell commands, in which ``app`` is ``preflight-app``, and return their output."""
+    shutil.copy(ACTION / "preflight-app.ps1", tmp_path)
+    program = require_lab("pwsh") / "powershell/pwsh"
+    env = {**os.environ, **QUICK_PWSH, "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}
+    options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+
+    def run(script, code=0):
+        command = [program, "-NoProfile", "-c", f"Set-Alias app ./preflight-app.ps1; {script}"]
+        result = subprocess.run(command, env=env, cwd=tmp_path, check=False, **options)
+        assert result.returncode == code, result.stdout
+        return result.stdout
+
+    return run
+
+
+def add_app(path, *flags, **settings):
+    files = dict.fromkeys(("log/lock", *flags), b"")
+    return write_tree(path, {**files, "settings.json": json.dumps(settings).encode()})
+
+
+@contextmanager
+def launcher(app, status):
+    """Hold the lock of an app's launcher."""
+    (app / "log/status").write_text(f"1 {status}")
+    with (app / "log/lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def test_explains_what_it_refuses(pwsh, tmp_path):
+    build = write_tree(tmp_path / "build", {"Show 1/game.exe": b""})
+    settings = json.dumps({"folder": str(build), "command": "game"}).encode()
+    write_tree(tmp_path / "show", {"next/settings.json": settings, "stopped": b""})
+    for name, file in (("old", "settings.json"), ("new", "next/settings.json")):
+        folder = write_tree(tmp_path / "builds" / name, {"game.exe": b"1"})
+        settings = json.dumps({"folder": str(folder), "command": "game"}).encode()
+        write_tree(tmp_path / name, {file: settings})
+    for args, message in {
+        "start new": "new would be a second copy of old",
+        "restart show": "show is stopped",
+        "start-afresh show": "game.exe, so correct command, or raise strip_components",
+        "pause show": "leave out the name",
+        "status show": "preflight-app status [--json]",
+    }.items():
+        assert message in pwsh(f"app {args}", code=1)
+
+
+def test_status_lists_every_app(pwsh, tmp_path):
+    assert pwsh("app status; app status --json") == "this machine has no apps\n[]\n"
+    now = int(time.monotonic())
+    crashed = {"crashes": 2, "crashed": now - 18_000, "cause": "exit code 7"}
+    running = {"phase": "running", "started": now - 11_000, "unhealthyUntil": now - 14_400}
+    write_tree(add_app(tmp_path / "away"), {"build": b"a{0}.zip 3f9a1c2b\r\n"})
+    add_app(tmp_path / "off", "stopped")
+    with (
+        launcher(add_app(tmp_path / "crystal"), json.dumps(crashed | running)),
+        launcher(add_app(tmp_path / "swap", "held"), "waiting 0 0"),
+    ):
+        *table, as_json = pwsh("app status; app status --json").splitlines()
+    assert table == [
+        "APP      STATE        UPTIME  CRASHES          BUILD",
+        "away     not-running  -       0                a{0}.zip 3f9a1c2b",
+        "crystal  healthy      3 h     2, last 5 h ago  -",
+        "off      stopped      -       0                -",
+        "swap     updating     -       0                -",
+    ]
+    empty = dict.fromkeys(("build", "uptime_s", "last_crash_s_ago", "last_crash_cause"))
+    assert json.loads(as_json)[2] == {"name": "off", "state": "stopped", "crashes": 0, **empty}
+
+
+def test_swap_restarts_every_app_that_runs_from_the_folder(pwsh, tmp_path):
+    inside = {
+        add_app(tmp_path / "show", folder="C:/Apps/my show/"),
+        add_app(tmp_path / "folder", "stopped", folder=r"c:\apps\My Show\tools"),
+        add_app(tmp_path / "command", folder="C:/Apps/b", command=r"..\my show\tracker.exe"),
+        add_app(tmp_path / "argument", folder="C:/Apps/c", args=["-v", r"--root=C:\Apps\my show"]),
+        add_app(tmp_path / "Browser", page="file:///C:/Apps/my%20show/index.html"),
+    }
+    add_app(tmp_path / "other", folder="C:/Apps/my show 2", command="show", args=["my show"])
+    pwsh("app hold show")
+    assert {file.parent for file in tmp_path.glob("*/held")} == inside
+    for commands in ("app renew show", "app hold show; app release show"):
+        pwsh(commands)
+        assert not list(tmp_path.glob("*/held"))
+    assert {file.parent for file in tmp_path.glob("*/request")} == inside
+    assert (tmp_path / "folder/stopped").exists()
+
+
+def test_launcher_that_cannot_start_says_why(pwsh, tmp_path):
+    app = add_app(tmp_path / "show", account="kiosk")
+    script = tmp_path / "preflight-app.ps1"
+    script.write_text(script.read_text().replace("$BootSeconds = 600", "$BootSeconds = 0"))
+    signed_in = "function Get-Process { @{ SessionId = 1; UserName = 'PC\\kiosk' } }"
+    result = "function Get-ScheduledTaskInfo { @{ LastTaskResult = 2147942405 } }"
+    output = pwsh(f"app health show; {signed_in}; {result}; app health show", code=1)
+    assert "sign its account in" in output.splitlines()[0]
+    assert "(last result 0x80070005) has started no launcher" in output.splitlines()[1]
+
+    pwsh("$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'; app run show", 1)
+    assert "policy restricts PowerShell" in (app / "log/show.log").read_text()
+    assert "its launcher failed: an AppLocker" in pwsh("app health show", code=1)
+
+
+def test_start_replaces_a_launcher_of_release_0_5(pwsh, tmp_path):
+    app = add_app(tmp_path / "show", command="größe")
+    settings, request = (app / "settings.json").read_bytes(), app / "request"
+    scheduler = "function schtasks.exe { Set-Content task-started '' }"
+    with ExitStack() as stack, ThreadPoolExecutor() as pool:
+        with launcher(app, "running 1 0"):
+            output = pool.submit(pwsh, f"{scheduler}; app health show; app start show")
+            wait_until(lambda: request.exists() and request.read_text())
+            (app / "new").write_text(f"{request.read_text()} waiting 0 0")
+            (app / "new").replace(app / "log/status")
+            wait_until(lambda: not (app / "settings.json").exists())
+        wait_until((tmp_path / "task-started").exists)
+        stack.enter_context(launcher(app, "{}"))
+    assert output.result().startswith("show has been running")
+    assert output.result().endswith("show is started\n")
+    assert ((app / "settings.json").read_bytes(), (app / "held").exists()) == (settings, False)
+
+
+def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_path):
+    kept = {
+        r"TCP Query User{1}C:\apps\show\show.exe": "Allow",
+        r"TCP Query User{2}C:\apps\show2\anode.exe": "Block",
+        r"{3}C:\apps\show\show.exe": "Block",
+    }
+    removed = {
+        r"UDP Query User{4}C:\apps\show\bin\show.exe": "Block",
+        r"TCP Query User{5}C:\program files\nodejs\node.exe": "Block",
+    }
+    (tmp_path / "rules.json").write_text(json.dumps(kept | removed))
+    shutil.copy(ACTION / "../windows-app/firewall.ps1", tmp_path)
+    assert json.loads(pwsh(FIREWALL)) == [True, False, ["False"] * 3, kept]
