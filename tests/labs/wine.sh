@@ -61,11 +61,11 @@ fi
 
 if [ ! -d quiz ]; then
     rm -rf pyinstaller
-    uv pip install -q --python-platform windows --python-version 3.12 --target pyinstaller 'pyinstaller==6.*'
+    uv pip install -q --python-platform windows --python-version 3.12 --target pyinstaller/lib 'pyinstaller==6.*'
     cd pyinstaller
     echo 'open("questions.json")' >quiz.py
     # Python in Wine needs pipes or a terminal as its standard streams.
-    : | PYTHONPATH="Z:$PWD" wine ../python/python.exe -m PyInstaller --log-level ERROR --windowed quiz.py 2>&1 | cat
+    : | PYTHONPATH="Z:$PWD/lib" wine ../python/python.exe -m PyInstaller --windowed quiz.py 2>&1 | tail -n 5
     wineserver -w
     cd ..
     mv pyinstaller/dist/quiz quiz

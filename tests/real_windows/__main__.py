@@ -28,6 +28,7 @@ This test changes {{computer}}, and does not undo it. Run it only on a spare PC.
   - apply docs/example/windows.yml: from the next restart, "kiosk" signs in by itself and Edge
     fills the screen
   - turn off sleep, the screen saver, Fast Startup, touch gestures and the privacy questions
+  - turn off the firewall's prompts, and run an app that listens on a port
   - create and remove an account, a service and other test resources named pfdoctor-*
   - create and remove the share "preflight-share", with an account of that name
 {{restart}}

@@ -1,7 +1,6 @@
 """``preflight/windows-app``: its launcher in Wine, and the action on the simulated machine."""
 
 import json
-import os
 import shutil
 
 import psutil
@@ -97,6 +96,8 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
     with x_server(":93"), wine_prefix(tmp_path / "prefix", DISPLAY=":93") as wine:
         show = Show(wine)
         write_tree(show.dest, show.build(b"1"))
+        saves = {"saves/größe": b"9"}
+        write_tree(show.dest, saves)
         async with wine.target() as target, module_bench(target, tmp_path) as bench:
 
             async def control(*args):
@@ -104,8 +105,8 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
 
             async def deploy(build):
                 source = write_archive(tmp_path / "build.zip", build)
-                await bench.apply("archive", src=source, dest="C:/Show", delete=True, app="show")
-                assert read_tree(show.dest) == build
+                await bench.apply("archive", src=source, dest="C:/Show", build=True, app="show")
+                assert read_tree(show.dest) == build | saves
 
             with show.launcher() as launcher:
                 show.wait_for(f"showing 1 {json.dumps([TEXT, '', TEXT])}")
@@ -120,13 +121,12 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
                 show.wait_for("saved")
                 show.only_copy()
                 shutil.rmtree(wine.drive_c / "Show.saved")  # of the build that was copied by hand
-                write_tree(show.dest, {"saves/größe": b"9"})
+                write_tree(show.dest, {"film": b"edited"})
 
                 crash = b"print('x' * 2_500_000); print('no licence'); raise SystemExit(7)"
                 await deploy({"stub.py": crash})
                 (saved,) = (wine.drive_c / "Show.saved").iterdir()
-                assert os.listdir(saved) == ["saves"]
-                assert (saved / "saves/größe").read_bytes() == b"9"
+                assert read_tree(saved) == {"film": b"edited"}
                 show.wait_for("ended with exit code 7", None)
                 with pytest.raises(ModuleError, match=r"has crashed .*\(exit code 7\)"):
                     await control("health", "show")

@@ -50,7 +50,8 @@ async def test_logs_in_once_per_agent_and_tries_a_wrong_password_once(server):
                 await target.call(ECHO, {}, become=right)
             assert server.machine.path("C:/Share").is_symlink()
         assert not server.machine.path("C:/Share").is_symlink()
-        await target.call(ECHO, {}, become=right)
+        await target.call(ECHO, {"path": r"\\NAS\builds\setup.exe"})  # a later task without become
+        assert server.machine.path("C:/Share").is_symlink()
     assert not server.machine.path("C:/Share").is_symlink()
     first, second, third, fourth = server.machine["share_logins"]["attempts"]
     assert first == second != third == fourth

@@ -12,7 +12,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Collection
-from contextlib import nullcontext, suppress
+from contextlib import suppress
 from functools import partial
 from typing import cast
 
@@ -122,10 +122,11 @@ class TaskRun:
         if timeout is not None:
             loop = asyncio.get_running_loop()
             timer = loop.call_later(timeout, control.cancel, self._path, "timeout")
-        has_share = "share" in (self._spec.become or ())
-        shares = using_shares(self._context.target) if has_share else nullcontext()
         try:
-            async with shares, control.scope(self._path) as cancel_scope:
+            async with (
+                using_shares(self._context.target),
+                control.scope(self._path) as cancel_scope,
+            ):
                 if not is_triggered:
                     return await self._skip_for_now(Reason.NOTHING_CHANGED, cancel_scope)
                 try:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import re
 
 from preflight.errors import PreflightError, Reason, TargetError
 from preflight.interfaces.target import Become
@@ -44,6 +45,12 @@ async def disconnect_share(session: Session, become: Become) -> None:
         await session.call(scripts.load("share"), {"share": share, "disconnect": True})
     except (PreflightError, NotDeliveredError) as exc:  # the task's own result stands
         _log.debug("cannot disconnect %s: %s", share, exc)
+
+
+def names_server(request: object, become: Become) -> bool:
+    """Return whether the data of a request has a path on the server of ``become.share``."""
+    server, _ = _server_and_share(become)
+    return bool(re.search(rf"(?i)[\\/]{{2}}{re.escape(server)}[\\/]", str(request)))
 
 
 def _server_and_share(become: Become) -> tuple[str, str]:

@@ -35,7 +35,7 @@ from preflight.targets.windows.files import get, put, put_parts
 from preflight.targets.windows.frames import chunks
 from preflight.targets.windows.link import OpenLink
 from preflight.targets.windows.session import CLOSE_S, NotDeliveredError, Session
-from preflight.targets.windows.shares import connect_share, disconnect_share
+from preflight.targets.windows.shares import connect_share, disconnect_share, names_server
 
 T = TypeVar("T")
 
@@ -56,6 +56,7 @@ class WindowsTarget:
         self._sessions: dict[Become | None, Session] = {}
         self._rejected: dict[Become, TargetError] = {}
         self._share_users = 0
+        self._share_logins: dict[str, Become] = {}
         self._opening = asyncio.Lock()
 
     @property
@@ -92,8 +93,16 @@ class WindowsTarget:
             self._share_users -= 1
             await self._disconnect_shares()
 
+    async def _reconnect_shares(self, request: object, own: Become | None) -> None:
+        """Connect an earlier task's share again for a request that names its server."""
+        for login in reversed(list(self._share_logins.values())):
+            has_own_login = own is not None and names_server(own.share, login)
+            if not has_own_login and names_server(request, login):
+                with suppress(TargetError, NotDeliveredError):  # the request may not need it
+                    await self._session(login)
+
     async def _disconnect_shares(self) -> None:
-        """Disconnect the shares, even during a cancel, unless a background task needs one."""
+        """Disconnect the shares, even during a cancel, unless a background task may need one."""
 
         async def disconnect(become: Become) -> None:
             async with self._opening:
@@ -143,7 +152,7 @@ class WindowsTarget:
 
         started = time.monotonic()
         try:
-            code = await self._with_session(become, attempt)
+            code = await self._with_session(become, attempt, (request, stdin))
         finally:
             out.close()
             err.close()
@@ -170,7 +179,7 @@ class WindowsTarget:
             return await session.call(script, params, out.feed, err.feed, on_kill=on_kill)
 
         try:
-            return await self._with_session(become, attempt)
+            return await self._with_session(become, attempt, params)
         finally:
             out.close()
             err.close()
@@ -184,13 +193,13 @@ class WindowsTarget:
         become: Become | None = None,
     ) -> None:
         """Write a file atomically. ``mode`` is ignored on Windows."""
-        await self._with_session(become, lambda session: put(session, path, data))
+        await self._with_session(become, lambda session: put(session, path, data), path)
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None
     ) -> None:
         """Write parts of files in place; see :class:`StagingTarget`."""
-        await self._with_session(become, lambda session: put_parts(session, folder, parts))
+        await self._with_session(become, lambda session: put_parts(session, folder, parts), folder)
 
     async def get_file(
         self,
@@ -201,14 +210,16 @@ class WindowsTarget:
         become: Become | None = None,
     ) -> bytes:
         return await self._with_session(
-            become, lambda session: get(session, path, into=into, limit_bytes=limit_bytes)
+            become, lambda session: get(session, path, into=into, limit_bytes=limit_bytes), path
         )
 
     async def _with_session(
-        self, become: Become | None, use: Callable[[Session], Awaitable[T]]
+        self, become: Become | None, use: Callable[[Session], Awaitable[T]], request: object
     ) -> T:
         """Run ``use``, and retry once in a new session if nothing reached the agent."""
         async with self._naming_blocks():
+            if become is None or become.share:
+                await self._reconnect_shares(request, become)
             try:
                 return await use(await self._session(become))
             except NotDeliveredError:
@@ -256,6 +267,7 @@ class WindowsTarget:
         try:
             if become.share:
                 await connect_share(self._sessions[None], become)
+                self._share_logins[become.share] = become
                 return self._sessions[None]
             return await open_become_session(self._sessions[None], become)
         except TargetError as exc:

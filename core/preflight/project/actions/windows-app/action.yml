@@ -61,6 +61,14 @@ tasks:
           "args": {{ args | map('string') | list | tojson }}
         }
 
+  - name: Keep the firewall's prompt off the screen
+    when: *installs
+    powershell:
+      file: firewall.ps1
+      check_file: firewall.ps1
+      args: [change]
+      env: {FOLDER: "{{ folder or 'C:/Apps/' ~ name }}", COMMAND: "{{ command }}"}
+
   - name: Stop
     when: state == 'stopped'
     powershell: &control
