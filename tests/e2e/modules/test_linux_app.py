@@ -163,21 +163,25 @@ def test_deploy_update_and_go_back(exhibit, build):
     (exhibit.dest / "settings").write_text("mine")
 
     exhibit.build("2", build, new=b"", scores=b"0")
-    exhibit.deploy(build=build, keep=["settings", "saves/", "scores"], args=["new"])
+    exhibit.deploy(build=build, keep=["settings"], args=["new"])
     exhibit.has_run("1 2")
     exhibit.wait_for_log("saving")
 
-    shutil.rmtree(exhibit.saved)
-    data = {"saves/it's/-a b": b"drawing", "scores": b"9", "old": b"in the way"}
-    write_tree(exhibit.dest, data)
+    assert not exhibit.saved.exists()
+    data = {"scores": b"9", "old": b"in the way"}
+    write_tree(exhibit.dest, data | {"-it's mine": b"drawing"})
 
     exhibit.build("1", build, old=b"", settings=b"default")
     assert "/srv/it's a show.saved" in exhibit.deploy(**inputs)
     (saved,) = exhibit.saved.iterdir()
     files = {name: content for name, content in read_tree(saved).items() if content is not None}
-    assert files == data | {"unsaved": b""}
+    assert files == data
     assert saved.stat().st_mode & 0o077 == 0
-    assert read_tree(exhibit.dest) == first | {"settings": b"mine"}
+    assert read_tree(exhibit.dest) == first | {
+        "settings": b"mine",
+        "unsaved": b"",
+        "-it's mine": b"drawing",
+    }
     assert "changed" not in exhibit.deploy(**inputs).splitlines()[-1]
     exhibit.has_run("1 2 1")
 
@@ -194,12 +198,10 @@ def test_zip_from_windows_with_a_top_folder(exhibit):
     exhibit.preflight("check", 0, "--exit-code")
 
 
-def test_build_with_a_link_to_a_folder_works_as_advised(exhibit):
+def test_link_to_a_folder_stays_a_link(exhibit):
     exhibit.build("1", **{"lib/1.0/core": b"1"})
     (exhibit.folder / "build/lib/current").symlink_to("1.0")
-    assert "pack the folder as a tar file" in exhibit.deploy(code=1)
-    shutil.make_archive(exhibit.folder / "build", "tar", exhibit.folder / "build")
-    exhibit.deploy(build="build.tar")
+    exhibit.deploy()
     exhibit.has_run("1")
     assert (exhibit.dest / "lib/current").readlink() == Path("1.0")
 
@@ -207,7 +209,7 @@ def test_build_with_a_link_to_a_folder_works_as_advised(exhibit):
 def test_reviewed_install_and_update(exhibit):
     for version, starts in (("1", "1"), ("2", "1 2")):
         exhibit.build(version)
-        exhibit.deploy("--save", "seen.json", verb="check", keep="unsaved", args=[version])
+        exhibit.deploy("--save", "seen.json", verb="check", args=[version])
         exhibit.preflight("apply", 0, "--reviewed", "seen.json")
         exhibit.has_run(starts)
 
@@ -284,13 +286,27 @@ def test_log_is_bounded_and_never_missing(exhibit):
     assert {log.name for log in seen} == {"show.log", "show.log.1"}
 
 
-def test_check_names_the_files_that_would_move_and_spares_journals(exhibit):
-    exhibit.build("1")
-    write_tree(exhibit.dest, dict.fromkeys(["data/db.txt", "v.db", "v.db-wal", "scores"], b"1"))
-    exhibit.dest.chmod(0o755)
-    output = exhibit.deploy(verb="check", keep=["/v.db", "/srv/it's a show/scores"])
-    assert "would move to /srv/it's a show.saved: '/data/db.txt';" in output
-    assert "the app cannot write to /srv/it's a show" in output
+def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
+    build = exhibit.build("1")
+    own = dict.fromkeys(["db.txt", "v.db", "v.db-wal", "scores"], b"1")
+    write_tree(exhibit.dest, build | own)
+    keep = ["/v.db", "/srv/it's a show/scores"]
+    output = exhibit.deploy(keep=keep)
+    assert [name for name in own if name in output] == ["db.txt"]
+    assert read_tree(exhibit.dest) == build | own
+    assert exhibit.dest.stat().st_uid == UID
+    assert "db.txt" not in exhibit.deploy(keep=keep)
+
+
+@pytest.mark.skipif(not shutil.which("javac", path=os.defpath), reason="no JDK is installed")
+def test_jar_is_a_build_and_a_command(exhibit):
+    main = 'public static void main(String[] args) { System.out.println("got " + args[0]); }'
+    exhibit.create({"Show.java": f"class Show {{ {main} }}"})
+    for command in ("javac Show.java", "jar cfe show.jar Show Show.class"):
+        subprocess.run(command.split(), cwd=exhibit.folder, check=True)
+    exhibit.deploy(build="show.jar", command="show.jar", args=["a b"])
+    exhibit.wait_for_log("got a b")
+    assert exhibit.status()["build"].startswith("show.jar ")
 
 
 def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
@@ -310,7 +326,7 @@ def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
 
 def test_renamed_app_does_not_run_twice(exhibit):
     exhibit.build("1")
-    exhibit.deploy(keep="unsaved")
+    exhibit.deploy()
     for folder in ("/srv/it's a show", "/srv/new"):
         output = exhibit.deploy(code=1, name="new", folder=folder)
         assert "new would be a second copy of show" in output
@@ -325,7 +341,7 @@ def test_renamed_app_does_not_run_twice(exhibit):
 
 def test_app_joins_a_desktop_whose_only_program_was_another_app(exhibit):
     def leave(name, **inputs):
-        output = exhibit.deploy("-v", name=name, keep="unsaved", **inputs)
+        output = exhibit.deploy("-v", name=name, **inputs)
         exhibit.run("flock", f"/srv/home/.local/state/preflight/{name}.lock", "true")
         return output
 
@@ -341,21 +357,21 @@ def test_app_joins_a_desktop_whose_only_program_was_another_app(exhibit):
     exhibit.sign_in(bare=True)
     exhibit.has_run("1")
     leave("show", state="absent")
-    assert "signs in" not in exhibit.deploy("-v", name="new", keep="unsaved")
+    assert "signs in" not in exhibit.deploy("-v", name="new")
     exhibit.has_run("1 1")
     assert "new starts when nobody next signs in" in leave("new", username="nobody")
-    exhibit.deploy(name="new", keep="unsaved")
+    exhibit.deploy(name="new")
     exhibit.has_run("1 1 1")
 
     leave("new", state="absent")
     exhibit.sign_out()
     exhibit.sign_in(bare=True)  # the same display, but the variables of the last session are void
-    assert "show starts when kiosk next signs in" in exhibit.deploy("-v", keep="unsaved")
+    assert "show starts when kiosk next signs in" in exhibit.deploy("-v")
 
 
 def test_failures_leave_the_app_running(exhibit):
     exhibit.build("1")
-    exhibit.deploy(keep="unsaved")
+    exhibit.deploy()
     exhibit.has_run("1")
     for missing in ("biuld", "biuld.zip"):
         output = exhibit.deploy(code=1, build=missing)
@@ -364,11 +380,11 @@ def test_failures_leave_the_app_running(exhibit):
     assert "strat is neither in" in exhibit.deploy(code=1, command="strat")
     exhibit.has_run("1")
     exhibit.build("2")
-    (exhibit.dest / "notes").write_text("mine")
+    (exhibit.dest / "app").write_bytes(APP + b"# mine")
     exhibit.saved.symlink_to("home")
     assert "replaced by a link" in exhibit.deploy(code=1)
     exhibit.has_run("1 1")
-    assert (exhibit.dest / "notes").read_text() == "mine"
+    assert (exhibit.dest / "app").read_bytes() == APP + b"# mine"
     exhibit.saved.unlink()
     exhibit.program(
         "mv", '[ "$3" != ./version ] || { echo I/O error >&2; exit 1; }; exec /bin/mv "$@"'
