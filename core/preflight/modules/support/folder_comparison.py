@@ -7,7 +7,6 @@ mirror (``delete``) removes them, and a build removes those that an earlier buil
 from __future__ import annotations
 
 import stat
-from collections.abc import Collection
 from typing import NamedTuple
 
 from preflight.errors import TargetError
@@ -80,21 +79,19 @@ class Comparison(NamedTuple):
 
 async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = None) -> Tree:
     """List the folder, without entering those in it that cannot matter. They may be huge."""
-    folders: list[str] = []
-    names: list[str] = []
+    items: Items = {}
     if goal.lists_by_source:
         items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
-        folders = [name for name, item in items.items() if item.entry.kind == "directory"]
-        names = [*items, *(installed.entries if installed else ())]
-    unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, folders)]
+    unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, items)]
+    names = [*items, *(installed.entries if installed else ())]
     only = {name for name in names if "/" not in name} if goal.build else None
     excludes = Excludes([*goal.ignored, *unlisted])
     return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
 
 
-def _matches_any(pattern: str, folders: Collection[str]) -> bool:
+def _matches_any(pattern: str, items: Items) -> bool:
     patterns = Excludes([pattern])
-    return any(patterns.match(folder, is_folder=True) for folder in folders)
+    return any(patterns.match(name, is_folder=items[name].entry.kind != "file") for name in items)
 
 
 async def inspect_folder(
@@ -107,7 +104,9 @@ async def inspect_folder(
         dest, installed = await _find_installed(goal, goal.app, dest, ctx)
     found = await compare(goal, dest, permissions, installed, ctx)
     if installed:
-        for warning in build_warnings(goal, dest, goal.select(dest), installed, found.plan):
+        for warning in build_warnings(
+            goal, dest, goal.select(dest), installed, found.plan, permissions.owner
+        ):
             ctx.warn(warning)
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         ctx.warn(f"the app cannot write to {dest.root}: give it to the app's account with chown -R")
@@ -161,6 +160,9 @@ async def compare(
         plan.treat_as_build(owned, unedited, is_recorded=installed == build.wanted)
     for name, item in items.items():
         plan.add(name, *item)
+    if installed and not installed.entries:  # a copy made by hand is often root's
+        for name in sorted((all_items.keys() - items.keys()) & dest.entries.keys()):
+            plan.correct_access(name, dest.entries[name])
     plan.finish(goal.spared, delete=goal.delete or bool(build))
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     return Comparison(goal, dest, permissions, plan, build)

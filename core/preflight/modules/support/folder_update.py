@@ -9,7 +9,12 @@ from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.apps.launcher import app_closed, expect_program, expect_startable
+from preflight.modules.support.apps.launcher import (
+    app_closed,
+    expect_program,
+    expect_script,
+    expect_startable,
+)
 from preflight.modules.support.apps.manifest import write_entries, write_manifest
 from preflight.modules.support.apps.saved import Saving, plan_saving
 from preflight.modules.support.apps.stamps import write_stamps
@@ -64,6 +69,8 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     """Stage the files. Raise if the app could not start from them."""
     app, dest, plan = found.goal.app, found.dest, found.plan
     program = await expect_program(app, dest, plan.steps, plan.links, ctx) if app else ""
+    if app and found.build:
+        await expect_script(app, dest, plan.steps, ctx)
     if not dest.exists:
         await found.permissions.create_parents(dest.root, ctx)
     staged = await stage(found)

@@ -35,6 +35,10 @@ class App:
     def program(self, name, script):
         write_program(self.folder / "bin" / name, script)
 
+    def set_up(self, command):
+        settings = f"folder={self.dest}\nset -- {command}\n"
+        write_tree(self.folder, {"etc/apps/show/next/settings": settings.encode()})
+
     def calls(self):
         return [verb for verb in (self.folder / "calls").read_text().split() if verb != "program"]
 
@@ -115,8 +119,12 @@ async def test_saved_keeps_the_first_and_the_last_three_copies_of_each_file(app)
     assert all(any(path.iterdir()) for path in app.saved.rglob("*") if path.is_dir())
 
 
-async def test_mirror_inside_the_apps_folder_saves_only_edits_and_outside_of_it(app):
-    write_tree(app.folder, {"etc/apps/show/next/settings": f"folder={app.dest}".encode()})
+@pytest.mark.parametrize("is_set_up", [True, False])
+async def test_mirror_saves_only_edits_and_outside_the_apps_folder(app, monkeypatch, is_set_up):
+    if is_set_up:
+        app.set_up("start")
+    else:
+        monkeypatch.setattr(records, "POSIX_APPS", str(app.folder))
     mirror = {"dest": f"{app.dest}/content", "build": False, "delete": True}
     app.build({"film": b"1", "list": b"1"})
     await app.deploy(**mirror)
@@ -150,6 +158,18 @@ async def test_damaged_manifest_loses_nothing(app):
     await app.deploy()
     assert "they stay: '/old'" in app.warnings[0]
     assert (app.dest / "old").exists()
+
+
+async def test_build_without_the_interpreters_script_is_refused(app):
+    app.set_up("python3 -u ./show.py")
+    app.build({"show.py": b"1"})
+    await app.deploy()
+    app.build({"top/show.py": b"2"})
+    with pytest.raises(ModuleError, match=r"the new build has no \./show\.py"):
+        await app.deploy()
+    assert ((app.dest / "show.py").read_bytes(), app.calls()) == (b"1", ["hold", "renew"])
+    app.set_up("python3 top/show.py")
+    await app.deploy()
 
 
 async def test_script_with_crlf_is_refused_before_the_swap(app):
@@ -234,9 +254,10 @@ async def test_files_that_come_and_go_do_not_fail_a_check(app):
 
 @as_root
 async def test_folder_goes_to_the_account_and_foreign_files_keep_their_owner(app):
-    write_tree(app.dest, {"config/machine.json": b"{}"})
-    app.build({"config/audio.json": b"{}"})
-    await app.deploy(owner="1234", keep=["/config/"])
+    write_tree(app.dest, {"machine.json": b"{}", "config/a": b"mine", "b": b"mine", "start": b"go"})
+    app.build({"config/a": b"", "config/new": b"", "b": b""})
+    await app.deploy(owner="1234", keep=["/config/", "/b"])
+    assert "use chown" in app.warnings[-1]
     paths = (app.dest, *app.dest.rglob("*"))
     assert [path.name for path in paths if path.stat().st_uid != 1234] == ["machine.json"]
 

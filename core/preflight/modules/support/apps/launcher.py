@@ -8,6 +8,8 @@ that is not set up yet is not running, so its files can arrive first.
 from __future__ import annotations
 
 import asyncio
+import ntpath
+import posixpath
 import re
 from collections.abc import AsyncGenerator, Collection
 from contextlib import asynccontextmanager, suppress
@@ -15,16 +17,16 @@ from shlex import quote
 from typing import Annotated
 from urllib.parse import unquote
 
-import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.apps.records import app_record, read_record
+from preflight.modules.support.apps.records import read_settings
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.script_output import error_summary, expect
 from preflight.modules.support.transfer.folders import Commit
+from preflight.modules.support.transfer.names import fold_name
 from preflight.modules.support.transfer.tree import Tree, parent_of
 
 AppName = Annotated[
@@ -104,21 +106,20 @@ async def expect_startable(program: str, staged: str, ctx: TaskContext) -> None:
         raise ModuleError(f"{problem}: save it with LF")
 
 
-class _Settings(msgspec.Struct):
-    folder: str = ""
+async def expect_script(name: str, dest: Tree, steps: Commit, ctx: TaskContext) -> None:
+    """Refuse to delete what an interpreter runs, as in ``node server.js``."""
+    if not steps.removals:
+        return
+    settings = await read_settings(name, dest, ctx)
+    script = next((word for word in settings.args if not word.startswith("-")), "")
 
+    def key(folder: str, path: str) -> str:
+        full = (ntpath if is_windows(ctx) else posixpath).join(folder, path)
+        return fold_name(posixpath.normpath(full.replace("\\", "/")), dest)
 
-async def app_folder(name: str, dest: Tree, ctx: TaskContext) -> str:
-    """Return the folder of an app with forward slashes, or nothing if it is not set up."""
-    if not is_windows(ctx):
-        settings = quote(app_record(dest, name, "next/settings"))
-        script = f'folder=; . {settings} && [ -n "$folder" ] && cd -P "$folder" && printf %s "$PWD"'
-        return (await ctx.exec(f"({script})", short=True)).text
-    data = await read_record(app_record(dest, name, "next/settings.json"), ctx)
-    try:
-        return msgspec.json.decode(data, type=_Settings).folder.replace("\\", "/").rstrip("/")
-    except msgspec.DecodeError:
-        return ""
+    if script and key(settings.folder, script) in (key(dest.root, it) for it in steps.removals):
+        fix = "correct args, or raise strip_components if an archive has a top folder"
+        raise ModuleError(f"the new build has no {script}, so the old one stays: {fix}")
 
 
 async def _run_launcher(verb: str, name: str, ctx: TaskContext) -> ExecResult:

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import hashlib
+from shlex import quote
+
+import msgspec
 
 from preflight.errors import Reason, TargetError
 from preflight.interfaces.module import TaskContext
@@ -10,6 +13,7 @@ from preflight.modules.support.transfer.tree import Tree
 
 _WINDOWS_FOLDER = "C:/Program Files/Preflight Apps"
 POSIX_FOLDER = "/etc/preflight"
+POSIX_APPS = "/opt"
 
 
 def folder_record(dest: Tree, suffix: str) -> str:
@@ -33,6 +37,31 @@ async def read_record(path: str, ctx: TaskContext) -> bytes:
         if exc.reason is not Reason.TARGET_ERROR:
             raise
         return b""
+
+
+class Settings(msgspec.Struct):
+    """How an app will be started. ``folder`` has forward slashes."""
+
+    folder: str
+    args: list[str] = []
+
+
+async def read_settings(app: str, dest: Tree, ctx: TaskContext) -> Settings:
+    """Return what an app's action has written, or its defaults if it has not run yet."""
+    if dest.naming == "windows":
+        data = await read_record(app_record(dest, app, "next/settings.json"), ctx)
+        try:
+            settings = msgspec.json.decode(data, type=Settings)
+        except msgspec.DecodeError:
+            return Settings(f"C:/Apps/{app}")
+        return Settings(settings.folder.replace("\\", "/").rstrip("/"), settings.args)
+    file = quote(app_record(dest, app, "next/settings"))
+    script = f"""(
+      folder={POSIX_APPS}/{app}; set -- command; [ ! -r {file} ] || . {file}
+      shift; printf '%s\\000' "$(cd -P "$folder" && pwd)" "$@"
+    )"""
+    folder, *args = (await ctx.exec(script, short=True)).text.removesuffix("\0").split("\0")
+    return Settings(folder, args)
 
 
 def short_digest(text: str) -> str:

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.apps.launcher import app_folder
+from preflight.modules.support.apps.records import read_settings
 from preflight.modules.support.transfer.goal import Goal
 from preflight.modules.support.transfer.names import fold_name
 from preflight.modules.support.transfer.staging import folders_of
@@ -35,7 +35,11 @@ class Saving(NamedTuple):
 async def plan_saving(goal: Goal, dest: Tree, names: Sequence[str], ctx: TaskContext) -> Saving:
     """Choose the place for some files of ``dest``. It is never inside the app's folder."""
     outer, inner = dest.root.rstrip("/\\"), ""
-    if goal.app and not goal.build and (folder := await app_folder(goal.app, dest, ctx)):
+    if (
+        goal.app
+        and not goal.build
+        and (folder := (await read_settings(goal.app, dest, ctx)).folder)
+    ):
         path = outer.replace("\\", "/") if dest.naming == "windows" else outer
         if fold_name(path, dest).startswith(fold_name(f"{folder}/", dest)):
             outer, inner = outer[: len(folder)], path[len(folder) :]

@@ -20,14 +20,19 @@ def saving_warning(verb: str, names: Sequence[str], folder: str) -> str:
 
 
 def build_warnings(
-    goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan
+    goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan, owner: str | None
 ) -> Iterator[str]:
     """Yield what is only worth saying before the first deploy, or before a link is created."""
     if not installed.entries and (unknown := _unknown_in_copy(goal, dest, items)):
         yield (
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
-            "delete those that are left from an older build"
+            "that is right for content, settings and saves, but not for parts of an older build"
         )
+        if owner and any(dest.entries[name.rstrip("/")].uid != owner for name in unknown):
+            yield (
+                f"some of the other files in {goal.path} do not belong to the app's account: "
+                "use chown on those that the app must write"
+            )
     if outside := [name for name, link in plan.links.items() if not stays_inside(name, link)]:
         yield (
             f"links lead out of the build: {_some(outside)}; "

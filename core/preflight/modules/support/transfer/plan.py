@@ -93,7 +93,7 @@ class SyncPlan:
         if old is not None and (old.kind, old.sha256) == (entry.kind, entry.sha256):
             if old.kind == "file":
                 self.matching_files.append(name)
-            self._correct_access(name, old)
+            self.correct_access(name, old)
             return
         self._record_change(name, old, entry)
         if old is not None and old.kind != entry.kind:
@@ -115,7 +115,7 @@ class SyncPlan:
         if old is not None and old.kind == "link":
             before = old.link
             self._desired.add(name)
-            self._correct_access(name, old)
+            self.correct_access(name, old)
         elif old is not None:
             self._conflicts.add(name)
             self._record_change(name, old, None)
@@ -281,7 +281,8 @@ class SyncPlan:
             old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True
         )
 
-    def _correct_access(self, name: str, old: Entry) -> None:
+    def correct_access(self, name: str, old: Entry) -> None:
+        """Plan to give an entry the task's permissions, whatever its content."""
         permissions = self._permissions
         if not permissions or name in self._setuid_helpers:
             return
