@@ -20,6 +20,7 @@ from preflight.events import (
     Outlook,
     PlannedAction,
     PlanRefused,
+    RunStarted,
     TargetFinished,
     TargetStarted,
     TargetUnreachableEvent,
@@ -29,6 +30,8 @@ from preflight.plan.review import VERSION, Review
 from preflight_tui.views.outlook import deleted_paths, is_waiting
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
+
+_NAMED_DELETIONS = 3
 
 
 class Difference(msgspec.Struct, kw_only=True):
@@ -49,14 +52,23 @@ class Difference(msgspec.Struct, kw_only=True):
     errors: Sequence[str] = ()
     """The errors of its check that ``ignore_errors`` has let pass."""
     is_change: bool = True
-    """False if it is conditional, or has nothing but an ignored error."""
+    """False if it is conditional, waits, or has nothing but an ignored error."""
+    waits: bool = False
+    """Whether it cannot be checked before earlier changes are made."""
+    items: Sequence[str] = ()
+    """The labels of a loop's items that change without a diff."""
     own_name: str = ""
     """The task's name without those of its actions."""
     sign: str = "~"
     """``+`` if it only adds, and ``-`` if it only removes."""
     deletions: int = 0
+    first_deletions: Sequence[str] = ()
     summary: str = ""
     """The cached one-line summary."""
+
+    @property
+    def may_delete(self) -> bool:
+        return bool(self.deletions or self.outlook.may_delete)
 
     @property
     def has_no_diff(self) -> bool:
@@ -96,7 +108,9 @@ class Differences:
 
     def __init__(self, *, all_diffs: bool = True) -> None:
         self._all_diffs = all_diffs
-        self._first_variants: dict[tuple[str, bool, bool], Difference] = {}
+        self.is_apply = False
+        self._labels: dict[tuple[str, str], list[str]] = {}
+        self._first_variants: dict[tuple[str, bool, bool, bool], Difference] = {}
         self._planned: dict[str, str] = {}  # names of tasks
         self._groups: dict[bytes, Difference] = {}
         self._sorted: list[Difference] | None = None
@@ -117,11 +131,16 @@ class Differences:
         if isinstance(event, TargetFinished) and event.health_digest:
             self._health[event.target] = event.health_digest
             self.health_checks.update(dict.fromkeys(event.health_of_apply))
-        if isinstance(event, TargetStarted):
+        if isinstance(event, RunStarted):
+            self.is_apply = event.mode == "apply"
+        elif isinstance(event, TargetStarted):
             self._actions.update((action.key, action) for action in event.actions)
             self._planned.update((task.key, task.name) for task in event.tasks)
         elif isinstance(event, ItemFinished) and event.status == "changed":
             self._items.setdefault((event.target, event.task), []).extend(event.changes)
+            if not event.changes:
+                label = event.label or f"item at index {event.index}"
+                self._labels.setdefault((event.target, event.task), []).append(label)
         elif isinstance(event, ItemFinished) and event.error and not is_waiting(event):
             self._errors.setdefault((event.target, event.task), []).append(event.error)
         elif isinstance(event, TargetUnreachableEvent):
@@ -132,7 +151,8 @@ class Differences:
                 self._add_failure(event, f"refused: {violation.message}")
         elif isinstance(event, TargetFinished):
             if event.status in ("cancelled", "not_started") or event.counts.cancelled:
-                self._add_failure(event, "the check did not finish")
+                run = "apply" if self.is_apply else "check"
+                self._add_failure(event, f"the {run} did not finish")
             elif event.status != "ok" and event.target not in self._explained:
                 self._add_failure(event, f"{event.status}: {event.message}")
         elif isinstance(event, TaskFinished):
@@ -233,7 +253,12 @@ class Differences:
         return ": ".join([*(self._actions[key].name for key in actions), name])
 
     def _finish_task(self, event: TaskFinished) -> None:
-        changes = self._items.pop((event.target, event.task), []) or event.changes
+        item_changes = self._items.pop((event.target, event.task), [])
+        changes = item_changes or event.changes
+        labels = self._labels.pop((event.target, event.task), [])
+        if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
+            done = msgspec.structs.replace(event, status="changed", error="")
+            self._add(done, item_changes, [], labels)  # the loop's other items
         errors = self._errors.pop((event.target, event.task), [])
         if event.status == "failed" or event.reason == Reason.NOT_AS_REVIEWED:
             name = plain(self._qualified_name(event.task, event.name))
@@ -243,19 +268,22 @@ class Differences:
         elif event.status in ("changed", "ignored") or is_conditional(event):
             if event.error and not (errors or is_waiting(event)):
                 errors = [event.error]
-            self._add(event, changes, errors)
+            self._add(event, changes, errors, labels)
 
     def _add_failure(self, event: Event, reason: str) -> None:
         self._explained.add(event.target)
         self.failed_checks.setdefault(reason, []).append(event.target)
 
-    def _add(self, event: TaskFinished, changes: Sequence[Change], errors: list[str]) -> None:
+    def _add(
+        self, event: TaskFinished, changes: Sequence[Change], errors: list[str], labels: list[str]
+    ) -> None:
         message = event.message or event.error
         outlook = event.outlook or Outlook()
-        identity = msgspec.json.encode((event.task, changes or message, outlook, errors))
+        identity = msgspec.json.encode((event.task, changes or message, outlook, errors, labels))
         key = sha256(identity).digest()
         group = self._groups.get(key)
         if group is None:
+            deleted = deleted_paths(changes, outlook)
             group = self._groups[key] = Difference(
                 task=event.task,
                 name=self._qualified_name(event.task, event.name),
@@ -267,10 +295,12 @@ class Differences:
                 errors=errors,
                 targets={},
                 outlook=outlook,
-                is_change=not is_conditional(event)
-                and (event.status == "changed" or is_waiting(event)),
+                is_change=event.status == "changed",
+                waits=event.status == "ignored" and is_waiting(event),
+                items=labels,
                 sign=_sign(changes),
-                deletions=len(deleted_paths(changes, outlook)),
+                deletions=len(deleted),
+                first_deletions=sorted(deleted)[:_NAMED_DELETIONS],
                 is_conditional=is_conditional(event),
             )
             self._names.setdefault(event.task, group.name)
@@ -281,7 +311,7 @@ class Differences:
             self._keep_first_variant(group)
 
     def _keep_first_variant(self, group: Difference) -> None:
-        key = group.task, group.is_change, group.is_conditional
+        key = group.task, group.is_change, group.waits, group.is_conditional
         first = self._first_variants.setdefault(key, group)
         if first is not group:
             self._first_variants[key], other = sorted((first, group), key=_rank)

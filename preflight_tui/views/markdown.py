@@ -38,6 +38,8 @@ class _Limits(NamedTuple):
     lines: int = sys.maxsize
     names: int = sys.maxsize
     chars: int = sys.maxsize
+    idle_steps: bool = False
+    """Whether to list the steps of a built-in action that change nothing now."""
 
     def targets(self, names: Sequence[str]) -> str:
         return escape(join_truncated(names, self.names))
@@ -59,15 +61,16 @@ def markdown(
     differences: Differences,
     warnings: Sequence[RunWarning] = (),
     *,
+    totals: str = "",
     in_full: bool = False,
 ) -> str:
     """Render the failed checks, warnings and changes.
 
     Unless ``in_full``, a report that would not fit a comment loses detail first, then its end.
     """
-    heading = f"## {escape(title)}\n"
+    heading = f"## {escape(title[:1000])}\n" + (f"\n{totals}\n" if totals else "")
     last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
-    sections = _sections(differences, warnings, _Limits())
+    sections = _sections(differences, warnings, _Limits(idle_steps=in_full))
     whole = "".join([heading, *sections, last_line])
     if in_full or len(whole) <= MAX_CHARS:
         return whole
@@ -78,29 +81,29 @@ def markdown(
     count = sum(end <= _CUT_CHARS for end in accumulate(map(len, sections)))
     if count < len(sections):
         sections[count:] = [f"\n**and {len(sections) - count} more**, for which there is no room\n"]
-    return "".join([f"## {escape(title[:200])}\n", _CUT_NOTICE, *sections, last_line])
+    return "".join([heading, _CUT_NOTICE, *sections, last_line])
 
 
 def _sections(
     differences: Differences, warnings: Sequence[RunWarning], limits: _Limits
 ) -> list[str]:
+    label = "failed" if differences.is_apply else "not checked"
     failures = [
-        f"\n**not checked** on {limits.targets(names)}: {escape(limits.line(one_line(reason)))}\n"
+        f"\n**{label}** on {limits.targets(names)}: {escape(limits.line(one_line(reason)))}\n"
         for reason, names in differences.failed_checks.items()
     ]
     name_of = differences.name_of
     tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
     changes = ["\n".join(_task_lines(task, name_of, limits)) + "\n" for task in tasks]
-    if steps := [step for task in differences.conditional_tasks() for step in task.steps]:
+    if conditional := differences.conditional_tasks():
         changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
-        for variants in steps:
-            shown, hidden = variants[: limits.variants], variants[limits.variants :]
-            changes += [_conditional_item(group, name_of, limits) for group in shown]
-            changes += [f"- {_not_shown(hidden, limits)}\n"] if hidden else []
+        changes += [
+            item for task in conditional for item in _conditional_items(task, name_of, limits)
+        ]
     if changes and differences.health_checks:
         names = ", ".join(map(escape, differences.health_checks))
         changes.append(f"\nThen these health checks run: {names}\n")
-    if not failures and not changes:
+    if not (failures or changes or differences.is_apply):
         changes = ["\nNothing would change.\n"]
     return [*failures, *(_warning_text(warning, limits) for warning in warnings), *changes]
 
@@ -166,6 +169,17 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
         yield f"{escape(caption)}\n"
     if preview := preview_lines(group.changes, group.outlook):
         yield limits.block([text_of(line) for line in preview], "diff")
+
+
+def _conditional_items(task: UserTask, name_of: NameOf, limits: _Limits) -> Iterator[str]:
+    if task.is_action and not (limits.idle_steps or any(group.may_delete for group in task.groups)):
+        yield f"- **{escape(task.name)}** on {limits.targets(task.targets)}\n"
+        return
+    for variants in task.steps:
+        for group in variants[: limits.variants]:
+            yield _conditional_item(group, name_of, limits)
+        if hidden := variants[limits.variants :]:
+            yield f"- {_not_shown(hidden, limits)}\n"
 
 
 def _conditional_item(group: Difference, name_of: NameOf, limits: _Limits) -> str:

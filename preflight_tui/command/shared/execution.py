@@ -23,7 +23,7 @@ from preflight_tui.command.shared.event_output import sink_for
 from preflight_tui.command.shared.preparation import prepare_request
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.prompts import launcher_channel
-from preflight_tui.command.shared.report.next_command import Invocation
+from preflight_tui.command.shared.report.next_command import Invocation, typed
 from preflight_tui.command.shared.signals import abort, counted_signals
 from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
@@ -123,6 +123,9 @@ async def _run(
         cancelled = signalled or code == EXIT_CANCELLED
         drained = await writer.drain(within_s=_CANCEL_DRAIN_S if cancelled else None)
     printer.report_losses(drained, engine.folder)
+    if printer.is_broken and code == EXIT_CANCELLED:  # Ctrl-C has also ended a reader such as tee
+        with contextlib.suppress(OSError):
+            print_error(f"cancelled; for the report: {typed(['replay', engine.folder.name])}")
     report_lost = printer.write_failed and args.output not in (None, "text")
     output_was_lost = report_lost or not drained
     if code == 0 and output_was_lost:
@@ -136,13 +139,13 @@ class _EventPrinter:
     def __init__(self, sink: Sink, writer: NonBlockingWriter) -> None:
         self._sink = sink
         self._writer = writer
-        self._broken = False
+        self.is_broken = False
         self.write_failed = False
         """Whether a write failed for a reason other than a closed pipe."""
         self._dropped_lines = 0
 
     def __call__(self, event: Event) -> None:
-        if self._broken:
+        if self.is_broken:
             return
         if self._writer.is_backlogged and isinstance(event, TaskOutput):
             self._dropped_lines += len(event.lines)
@@ -150,7 +153,7 @@ class _EventPrinter:
         try:
             self._sink(event)
         except OSError as exc:
-            self._broken = True
+            self.is_broken = True
             silence(sys.stdout)
             if not isinstance(exc, BrokenPipeError):
                 self.write_failed = True

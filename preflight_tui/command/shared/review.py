@@ -11,13 +11,16 @@ from typing import TYPE_CHECKING, TextIO
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError
-from preflight.events import Event, RunFinished, RunStarted
+from preflight.events import Event, RunFinished
 from preflight.events.bus import Sink
 from preflight.events.masking.credentials import has_credential
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.command.shared.report.text import totals_text
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.markdown import markdown
+from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.warnings import Warnings
 
 if TYPE_CHECKING:
@@ -28,18 +31,18 @@ _PASSWORD_NAME = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 
 def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
     """Return a sink that prints the pending changes as Markdown when the check ends."""
-    differences, names, warnings = Differences(), TaskNames(), Warnings()
-    title = ""
+    results, names, warnings = Results(in_full=True), TaskNames(), Warnings()
+    own_scripts = OwnScripts()
 
     def on_event(event: Event) -> None:
-        nonlocal title
-        differences.update(event)
+        results(event if in_full else own_scripts.describe(event))
         names(event)
         warnings.add(event, names.of)
-        if isinstance(event, RunStarted):
-            title = event.playbook
-        elif isinstance(event, RunFinished):
-            out.write(markdown(title, differences, list(warnings), in_full=in_full))
+        if isinstance(event, RunFinished):
+            title, totals = results.run.playbook, totals_text(results, event)
+            out.write(
+                markdown(title, results.differences, list(warnings), totals=totals, in_full=in_full)
+            )
             out.flush()
 
     return on_event

@@ -8,7 +8,7 @@ import signal
 
 import pytest
 
-from tests.support.command import HEADLESS, preflight
+from tests.support.command import HEADLESS, RunningCommand, preflight
 from tests.support.on_terminal import finish, on_terminal, start
 from tests.tui.terminal import tmux
 
@@ -117,6 +117,32 @@ def test_keys_and_resizes_leave_no_debris(site):
         assert text.count("No space left") == 1
         assert "\n8\n9\n" in text
         terminal.assert_restored()
+
+
+def test_a_half_failed_loop_has_its_changes_in_text_and_markdown(site):
+    task = '{name: Mark, for_each: [a, b, c], shell: {script: "test {{ item }} != {{ bad }}"}}'
+    (site / "loop.yml").write_text(f"tasks: [{task}]")
+    outcome = preflight(site, "apply", "loop.yml", "-t", "cafe", "-e", "bad=b", "-e", "pin=4711")
+    assert "~ Mark  on cafe\n    for a, c\n\n! Mark failed on cafe\n    b: " in outcome.out
+    assert suggested(outcome)[2:] == ["-e", "bad=b"]
+    comment = stable(preflight(site, "replay", "--output", "markdown").out)
+    assert comment.startswith(
+        "## loop\n\n1 change made in TIME: 1 machine failed.\n\n**failed** on"
+    )
+
+
+def test_a_cancel_that_also_ends_the_reader_points_to_the_report(site):
+    (site / "cafe.slow").touch()
+    with RunningCommand(site, ["apply", "site.yml", "-t", "cafe", "--run-id", "one"]) as command:
+        command.until("Settings changed")
+        command.close_stdout()
+        command.send(signal.SIGINT)
+        assert command.stderr() == "cancelled; for the report: preflight replay one\n"
+
+
+def test_a_machine_that_missed_the_review_needs_another(site):
+    check = ["check", "site.yml", "-t", "cafe,basement", "--save", "seen.json"]
+    assert suggested(preflight(site, *suggested(preflight(site, *check)))) == check
 
 
 def test_exec_and_debug_show_their_output(site):

@@ -58,7 +58,8 @@ def test_retry_is_refused_until_the_target_matches_the_review(preflight, tmp_pat
 def test_markdown_output_is_alone_on_stdout(preflight, tmp_path):
     code, out, _ = preflight("check", "site.yml", "--output", "markdown")
     assert code == 0
-    assert out.startswith("## site\n\n**Words** on localhost\n\n```diff\n")
+    totals = "1 change to make: 1 machine would change. Nothing was changed."
+    assert out.startswith(f"## site\n\n{totals}\n\n**Words** on localhost\n\n```diff\n")
 
 
 @pytest.mark.parametrize(

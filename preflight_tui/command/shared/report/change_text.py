@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Sequence
+from itertools import groupby
 
 from preflight.events import Change
 from preflight.events.types import format_bytes
@@ -13,15 +15,17 @@ from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences, UserTask
 from preflight_tui.views.outlook import detail_lines, headline, outlook_lines, preview_lines
 from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.wording import pluralize
 
 _MAX_LINES = 12  # of one task
 _MAX_PATHS = 6
+_MAX_NEW_LINES = 4  # of an added or removed file
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
-_MAX_LINE_CHARS = 300
+_MAX_LINE_CHARS = 156  # two rows of a terminal
 _ATTRIBUTE = re.compile(r" \((mode|owner|group)\)$")
-_SIZE_AND_DIGEST = re.compile(r"(\d{1,20}) bytes, sha256 [0-9a-f]+")
+_SIZE_AND_DIGEST = re.compile(r"(\d{1,20}) bytes(?:, sha256 [0-9a-f]+)?")
+_COMMANDS = ("would run ", "ran ")
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
 
@@ -32,14 +36,15 @@ class ChangeText:
         self._differences = differences
         self._layout = layout
         self._for_review = for_review
-        self._changed = differences.changed_tasks()
+        groups = differences.groups()
+        self._changed = differences.user_tasks(g for g in groups if g.is_change or g.waits)
 
     def lines(self) -> list[Parts]:
         lines = [line for task in self._changed for line in self._task(task, _sign(task))]
         listed = {task.key for task in self._changed}
         later: list[str] = []
         for task in self._differences.conditional_tasks():
-            if self._layout.in_full or any(map(_may_delete, task.groups)):
+            if self._layout.in_full or any(group.may_delete for group in task.groups):
                 lines += self._task(task, "?")
             elif task.key not in listed and (self._for_review or not task.is_action):
                 later.append(task.name)
@@ -52,6 +57,8 @@ class ChangeText:
         title = [(f"{sign} ", _STYLES.get(sign, "muted")), (plain(task.name), "bold")]
         heading = self._layout.heading([*title, ("  on", "muted")], task.targets)
         body = self._in_full(task) if self._layout.in_full else self._in_short(task)
+        if not body and sign == "?":
+            body = self._layout.wrap("waits for the changes above")
         return heading + body + self._deletions(task)
 
     def _in_full(self, task: UserTask) -> list[Parts]:
@@ -61,7 +68,11 @@ class ChangeText:
                 if task.is_action or len(variants) > 1:
                     label = f"{task.step_name(group)} on {', '.join(sorted(group.targets))}:"
                     lines += self._layout.wrap(plain(label.lstrip()), "bold", indent="  ")
-                if group.has_no_diff and not group.outlook.intent and (text := _message(group)):
+                if (
+                    group.has_no_diff
+                    and not group.outlook.intent
+                    and (text := self._message(group))
+                ):
                     lines += self._layout.wrap(text)
                 preview = outlook_lines(group.changes, group.outlook, self._differences.name_of)
                 lines += _indented(preview)
@@ -92,10 +103,10 @@ class ChangeText:
         lines: list[Parts] = []
         if outlook.behind_links or outlook.may_delete:
             lines += layout.wrap(waits, "changed")
-        elif group.has_no_diff and task.is_action:
-            lines += layout.wrap(plain(group.own_name))
-        elif group.has_no_diff and (text := waits or _message(group)):
+        elif group.has_no_diff and (text := self._summary(task, group)):
             lines += layout.wrap(text)
+        if group.waits and (cause := group.message.partition(f"{NOT_CHECKED_YET}: ")[2]):
+            lines += layout.wrap(f"waits, because now: {plain_lines(cause)[0]}", "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
@@ -115,9 +126,27 @@ class ChangeText:
             lines += layout.wrap(f"and {len(changes) - count} more", "muted")
         return lines + _indented(preview_lines([], outlook))
 
+    def _summary(self, task: UserTask, group: Difference) -> str:
+        """Say what a change without a diff does."""
+        if not task.is_action:
+            return headline(group.outlook, self._differences.name_of) or self._message(group)
+        if group.waits:  # often a step that only looks
+            return ""
+        is_finding = group.message and not (group.items or group.message.startswith(_COMMANDS))
+        return one_line(f"{group.own_name}: {group.message}" if is_finding else group.own_name)
+
+    def _message(self, group: Difference) -> str:
+        """Return what a task says that it does, unless that is just a command's output."""
+        if group.items:
+            return f"for {self._layout.names(group.items, _MAX_PATHS)}"
+        has_run = self._differences.is_apply and group.module in ("shell", "powershell")
+        return (
+            "" if has_run and not group.message.startswith(_COMMANDS) else one_line(group.message)
+        )
+
     def _diff(self, change: Change, *, is_brief: bool) -> list[Parts]:
         """Return a path with the lines that differ."""
-        head, *body = [self._short(line) for line in diff_lines([change]) if line]
+        head, *body = [line for line in diff_lines([change]) if line]
         head = [(text, "" if style == "bold" else style) for text, style in head]
         sides = [side for side in (change.before, change.after) if side is not None]
         sizes = [found[1] for side in sides if (found := _SIZE_AND_DIGEST.fullmatch(side))]
@@ -125,20 +154,43 @@ class ChangeText:
             text = " to ".join(dict.fromkeys(format_bytes(int(size)) for size in sizes))
             return [[*head, (f": {text}", "muted")]]
         if len(sides) == 2:
-            return [head, *(line for line in body if text_of(line)[0] in "+-\\")]
+            return [head, *self._both_sides([line for line in body if text_of(line)[0] in "+-\\"])]
+        body = [self._short(line) for line in body]
         if len(body) == 1 and "\n" not in (change.before or change.after or ""):
             return [[*head, (f": {text_of(body[0])[1:]}", "muted")]]  # such as "a directory"
         has_room = len(body) == 1 or len(self._changed) <= _FEW_TASKS or self._for_review
         if body and (is_brief or not has_room):
             self._layout.is_shortened = True
             return [[*head, (f": {pluralize(len(body), 'line')}", "muted")]]
-        return [head, *body]
+        count = len(body) if self._for_review else self._layout.allowed(len(body), _MAX_NEW_LINES)
+        more: Parts = [(f"and {len(body) - count} more lines", "muted")]
+        return [head, *body[:count], *([more] if count < len(body) else [])]
 
-    def _short(self, line: Parts) -> Parts:
-        if len(line[0][0]) <= _MAX_LINE_CHARS:
+    def _both_sides(self, body: list[Parts]) -> list[Parts]:
+        """Shorten a diff so that neither its old nor its new lines crowd out the others."""
+        runs = [list(run) for _, run in groupby(body, key=lambda line: text_of(line)[0])]
+        first = [text_of(line) for run in runs[:_MAX_LINES] for line in run[:_MAX_LINES]]
+        lines: list[Parts] = []
+        for run in runs:
+            is_long = len(body) >= _MAX_LINES
+            count = self._layout.allowed(len(run), _MAX_NEW_LINES) if is_long else len(run)
+            lines += [self._short(line, first) for line in run[:count]]
+            lines += [[(f"and {len(run) - count} more lines", "muted")]] if run[count:] else []
+        return lines
+
+    def _short(self, line: Parts, diff: Sequence[str] = ()) -> Parts:
+        """Cut a long line down to the place where it departs from the other side of its diff."""
+        text, style = line[0]
+        if len(text) <= _MAX_LINE_CHARS:
             return line
         self._layout.is_shortened = True
-        return [(f"{line[0][0][:_MAX_LINE_CHARS]}...", line[0][1]), *line[1:]]
+        sign, text = text[0], text[1:]
+        shared = (_shared_length(text, other[1:]) for other in diff if other[0] != sign)
+        start = max(0, max(shared, default=0) - _MAX_LINE_CHARS // 4)
+        end = start + _MAX_LINE_CHARS - 7
+        return [
+            (f"{sign}{'...' if start else ''}{text[start:end]}{'...' if text[end:] else ''}", style)
+        ]
 
     def _deletions(self, task: UserTask) -> list[Parts]:
         """Count deletions on all machines, so that none hides in a diff that is not shown."""
@@ -153,23 +205,23 @@ class ChangeText:
         text = pluralize(counts.total(), "possible deletion" if may else "deletion")
         if len(task.targets) > 1:
             text += f" in all, on {self._layout.names(sorted(counts), 3)}"
+        hidden = [group for variants in task.steps for group in variants[1:]]
+        paths = sorted({path for group in hidden for path in group.first_deletions})[:3]
+        if paths and not self._layout.in_full:
+            text += (": " if len(paths) == counts.total() else ", such as ") + plain(
+                ", ".join(paths)
+            )
         return self._layout.wrap(text, "error")
 
 
-def _message(group: Difference) -> str:
-    """Return what a task says that it does. For a command, that may be just its output."""
-    is_command = group.module in ("shell", "powershell")
-    is_telling = group.message.startswith(("would ", "ran ")) or NOT_CHECKED_YET in group.message
-    return one_line(group.message) if is_telling or not is_command else ""
+def _shared_length(one: str, other: str) -> int:
+    differing = (at for at, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
+    return next(differing, min(len(one), len(other)))
 
 
 def _sign(task: UserTask) -> str:
-    signs = {group.sign for group in task.groups}
+    signs = {group.sign for group in task.groups if group.is_change} or {"?"}
     return signs.pop() if len(signs) == 1 else "~"
-
-
-def _may_delete(group: Difference) -> bool:
-    return bool(group.deletions or group.outlook.may_delete)
 
 
 def _indented(lines: list[Parts]) -> list[Parts]:

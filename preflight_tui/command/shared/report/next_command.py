@@ -72,8 +72,19 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
             return again("Next", "apply")
         save = _flag("--save", review_file)
         return again(label, "check", *save) if kinds or not is_complete else None
-    if Kind.NOT_AS_REVIEWED in kinds:
-        return again("Next", "check", *_flag("--save", review_file or "review.json"))
+    review = invocation.request.review if invocation else None
+    offline = set(results.outcomes().get("offline", ()))
+    # A retry cannot help a machine that was also offline for the review: nothing is approved there.
+    is_unseen = (
+        kinds == {Kind.OFFLINE}
+        and is_complete
+        and review is not None
+        and offline.issubset(review.unreachable)
+    )
+    if Kind.NOT_AS_REVIEWED in kinds or is_unseen:
+        return again(
+            label if is_unseen else "Next", "check", *_flag("--save", review_file or "review.json")
+        )
     if end.exit_code == 0:
         return None
     is_only_health = bool(kinds) and kinds <= {Kind.UNHEALTHY, Kind.HEALTH_UNKNOWN}
@@ -81,7 +92,17 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         return again(label, "health")
     if invocation and invocation.request.bundle and invocation.request.review is None:
         return again(label, "apply")
-    return Step(label, typed(["retry", end.run_id]))
+    variables = _kept_variables(invocation) if invocation and needs_fix else []
+    return Step(label, typed(["retry", end.run_id, *variables]))
+
+
+def _kept_variables(invocation: Invocation) -> list[str]:
+    """Spell out the ``-e`` that a retry inherits, since the mistake may be in one of them."""
+    latest: dict[str, str] = {}
+    for override in reversed(invocation.request.overrides):
+        latest.setdefault(override.partition("=")[0], override)
+    shown = [each for each in reversed(latest.values()) if not _looks_secret(each, invocation.mask)]
+    return [word for each in shown if each.isprintable() for word in _flag("-e", each)]
 
 
 def typed(words: Sequence[str]) -> str:

@@ -32,7 +32,7 @@ from preflight_tui.views.warnings import around_name
 from preflight_tui.views.wording import pluralize
 
 _MAX_ITEMS = 10
-_TAIL_LINES = 5
+_TAIL_LINES = 3
 
 
 class Kind(Enum):
@@ -61,8 +61,8 @@ class Cause(msgspec.Struct):
     """Why a problem arose, by target. The texts differ only in the target's name and address."""
 
     texts: dict[str, str] = {}
-    output: Sequence[str] = ()
-    """The last output on the target whose name comes first."""
+    outputs: dict[tuple[str, ...], list[str]] = {}
+    """The last lines that the task printed, and on which targets."""
 
 
 class Problem(msgspec.Struct):
@@ -88,8 +88,9 @@ class Problems:
         self._addresses: dict[str, str] = {}
         self._running: dict[tuple[str, str], _Progress] = {}  # by target and task
         self._kinds: dict[str, set[Kind]] = {}
-        self.left_out: dict[str, set[str]] = {}
-        """The tasks that a failure kept from running, by target."""
+        self.left_out: dict[str, dict[str, str]] = {}
+        """The names of the tasks that a failure or a cancel left out, by target and key."""
+        self._last_begun: dict[str, str] = {}  # the task that failed or was interrupted, by target
         self.hides_output = False
 
     def all(self) -> list[Problem]:
@@ -154,30 +155,28 @@ class Problems:
             step = f"\nin its step: {plain(event.name)}" if task[0] != event.task else ""
             cause = (cause or explain(event.reason) or "no reason given").rstrip() + step
             self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
-            self.left_out.setdefault(event.target, set())
-        elif event.status == "cancelled":
-            if progress is not None:
-                self._add(Kind.CANCELLED, event, "", task)
+            self._last_begun[event.target] = task[0]
+        elif event.status == "cancelled" and progress is not None:
+            self._add(Kind.CANCELLED, event, "", task)
+            self._last_begun[event.target] = task[0]
         elif event.reason == Reason.NOT_APPROVED:
             self._add(Kind.NOT_APPROVED, event, "", task)
         elif event.reason == Reason.CANNOT_TELL:
             self._add(Kind.UNDECIDED, event, cause, task)
-        elif event.reason == Reason.DEPENDENCY_FAILED and event.target in self.left_out:
-            failed = self._problems.get((Kind.FAILED, task[0]))
-            if failed is None or event.target not in failed.targets:
-                self.left_out[event.target].add(task[0])
+        elif event.reason == Reason.DEPENDENCY_FAILED or event.status == "cancelled":
+            if self._last_begun.get(event.target, task[0]) != task[0]:
+                self.left_out.setdefault(event.target, {})[task[0]] = task[1]
         elif event.error and event.status != "skipped" and not is_waiting(event):
-            self._add(Kind.IGNORED, event, cause, task)
+            self._add(Kind.IGNORED, event, cause, task, self._output(event, progress))
 
     def _output(self, event: TaskFinished, progress: _Progress | None) -> list[str]:
-        """Return a failed task's last lines, unless its error already quotes the telling one."""
+        """Return a failed task's last lines, except for the one that its error quotes."""
         if self._fail_lines is not None:
             return list(progress.output) if progress else []
-        lines = [line for line in event.output_tail if line.strip()]
-        is_quoted = any(event.error.startswith(line.strip()) for line in lines)
-        shown = [] if is_quoted else lines[-_TAIL_LINES:]
-        self.hides_output |= len(lines) > len(shown) + is_quoted
-        return shown
+        quoted = event.error.partition("\n")[0].rpartition(" (")[0]
+        lines = [line for line in event.output_tail if line.strip() not in ("", quoted)]
+        self.hides_output |= len(lines) > _TAIL_LINES
+        return lines[-_TAIL_LINES:]
 
     def _health_checked(self, event: HealthChecked) -> None:
         if self.kinds_of(event.target) & {Kind.OFFLINE, Kind.NO_LOGIN}:
@@ -213,8 +212,8 @@ class Problems:
         problem = self._problems.setdefault((kind, key), Problem(kind, headline))
         cause = problem.causes.setdefault(self._without_target(event.target, text), Cause())
         cause.texts[event.target] = text
-        if output and event.target == min(cause.texts):
-            cause.output = output
+        if output:
+            cause.outputs.setdefault(tuple(output), []).append(event.target)
         self._kinds.setdefault(event.target, set()).add(kind)
 
     def _without_target(self, target: str, text: str) -> tuple[str, ...]:
@@ -241,6 +240,4 @@ class _Progress(msgspec.Struct):
         if not self.errors:
             return ""
         count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
-        if others := self.items["changed"]:
-            count += f", {others} with changes"
         return "\n".join([*self.errors, count])

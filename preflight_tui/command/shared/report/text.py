@@ -9,7 +9,7 @@ from preflight.events import RunFinished
 from preflight_tui.command.shared.report.change_text import ChangeText
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.next_command import Invocation, next_step, typed
-from preflight_tui.command.shared.report.problems import NOTICES, Kind, Problem
+from preflight_tui.command.shared.report.problems import NOTICES, Cause, Kind, Problem
 from preflight_tui.command.shared.report.results import UP_TO_DATE, Results
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.parts import Parts
@@ -19,6 +19,7 @@ from preflight_tui.views.wording import pluralize
 
 _MAX_CAUSES = 4  # of one problem
 _MAX_CAUSE_LINES = 24
+_MAX_OUTPUTS = 2  # of one cause
 _MAX_NAMES = 30
 _CANCELS = {"timeout": "Timed out", "fail_fast": "Stopped at the first failure"}
 
@@ -45,7 +46,7 @@ def report_lines(
     for section in ([] if results.is_command else changes.lines(), trouble):
         lines += [*section, []] if section else []
 
-    totals = _totals(results, end)
+    totals = totals_text(results, end)
     for text in (
         re.split(r"(?<=[:.]) (?=\d+ machine)", totals) if 0 < width < len(totals) else [totals]
     ):
@@ -84,19 +85,32 @@ def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = Fals
             body = layout.with_note(body, f"on {plain(names[0])}; the rest alike")
         lines += body
         if shows_output:
-            lines += [[(f"{INDENT}| {plain_output(line)}", "muted")] for line in cause.output]
+            lines += _output_lines(cause, layout)
     if count < len(causes):
         lines += layout.wrap(f"and {len(causes) - count} other causes", "muted")
     return lines
 
 
+def _output_lines(cause: Cause, layout: Layout) -> list[Parts]:
+    outputs = sorted(cause.outputs.items(), key=lambda each: (-len(each[1]), min(each[1])))
+    count = layout.allowed(len(outputs), _MAX_OUTPUTS)
+    lines: list[Parts] = []
+    for output, targets in outputs[:count]:
+        if len(targets) < len(cause.texts):
+            lines += layout.wrap(f"on {layout.names(sorted(targets), 3)}:", "muted")
+        lines += [[(f"{INDENT}| {plain_output(line)}", "muted")] for line in output]
+    if others := sum(len(targets) for _, targets in outputs[count:]):
+        lines += layout.wrap(f"and other output on {others} machines", "muted")
+    return lines
+
+
 def _left_out(problem: Problem, results: Results, layout: Layout) -> list[Parts]:
-    counts = {len(results.problems.left_out.get(target, ())) for target in problem.targets}
-    if problem.kind is not Kind.FAILED or not any(counts):
+    if problem.kind not in (Kind.FAILED, Kind.CANCELLED):
         return []
-    tasks = pluralize(max(counts), "later task")
-    text = f"{'up to ' if len(counts) > 1 else ''}{tasks} did not run because of it"
-    return layout.wrap(text, "muted")
+    left_out = results.problems.left_out
+    names = {name: None for each in problem.targets for name in left_out.get(each, {}).values()}
+    label = "not checked" if results.is_check else "not run"
+    return layout.wrap(f"{label}: {layout.names(list(names), 4)}", "muted") if names else []
 
 
 def _halt(results: Results, layout: Layout) -> list[Parts]:
@@ -113,7 +127,8 @@ def _halt(results: Results, layout: Layout) -> list[Parts]:
     return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
 
 
-def _totals(results: Results, end: RunFinished) -> str:
+def totals_text(results: Results, end: RunFinished) -> str:
+    """Count the changes, and the machines by their outcome."""
     outcomes = results.outcomes()
     counts = [
         f"{len(targets) if index else pluralize(len(targets), 'machine')} {word}"

@@ -14,6 +14,7 @@ from preflight.events import (
     TargetUnreachableEvent,
     TaskFinished,
 )
+from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.views.markdown import MAX_CHARS, markdown
@@ -63,7 +64,7 @@ def test_the_commonest_diff_is_shown_and_deletions_in_the_others_are_counted():
         "    /page  changed  (on b, c; 1 other differs)",
         "    -old",
         "    +new",
-        "    1 deletion in all, on a",
+        "    1 deletion in all, on a: /page",
     ]
 
 
@@ -87,6 +88,48 @@ def test_a_transferred_file_has_its_size_and_no_digest():
         "    /a  changed: 2.0 kB to 3.0 MB",
         "    /b  new: 3.0 MB",
     ]
+
+
+def test_an_action_says_what_it_found_and_why_it_waits():
+    actions = [PlannedAction(key=name, name=name, uses="preflight/x") for name in ("Git", "Screen")]
+    step = {"target": "a", "name": "Step", "module": "shell"}
+    events = [
+        TargetStarted(target="a", transport="local", actions=actions),
+        TaskFinished(task="Git/s", status="changed", message="has local changes", **step),
+        TaskFinished(
+            task="Screen/s", status="ignored", error=f"{NOT_CHECKED_YET}: no desktop", **step
+        ),
+    ]
+    assert report(collect(["a"], events)) == [
+        "~ Git  on a",
+        "    Step: has local changes",
+        "? Screen  on a",
+        "    waits, because now: no desktop",
+        "",
+        "1 change to make: 1 machine would change. Nothing was changed.",
+    ]
+
+
+def test_a_shortened_diff_still_shows_what_differs():
+    def diff(before, after):
+        changes = [Change(path="/page", before=before, after=after)]
+        event = TaskFinished(target="a", task="t", status="changed", changes=changes)
+        return [line.strip() for line in report(collect(["a"], [event]))[2:-3]]
+
+    assert diff("x" * 400 + "1", "x" * 400 + "2") == [f"-...{'x' * 39}1", f"+...{'x' * 39}2"]
+    more = "and 26 more lines"
+    assert diff("old\n" * 30, "new\n" * 30) == [*["-old"] * 4, more, *["+new"] * 4, more]
+
+
+def test_output_that_differs_is_shown_with_its_machines():
+    failure = {"task": "t", "status": "failed", "error": "Aborted (exit code 1)"}
+    causes = {"a": "disk full", "b": "no network"}
+    events = [
+        TaskFinished(target=name, output_tail=[text, "Aborted"], **failure)
+        for name, text in causes.items()
+    ]
+    lines = [line.strip() for line in report(collect(["a", "b"], events))[1:6]]
+    assert lines == ["Aborted (exit code 1)", "on a:", "| disk full", "on b:", "| no network"]
 
 
 def test_causes_that_differ_only_by_address_are_one():
