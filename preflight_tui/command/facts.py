@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from argparse import ArgumentParser, Namespace
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -22,11 +23,18 @@ from preflight_tui.command.shared.flags import (
     duration,
 )
 from preflight_tui.command.shared.host_keys import announce_new_keys
-from preflight_tui.command.shared.printing import print_error, print_json, print_line
+from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_table
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.views.sanitize import one_line
+
+_OVERVIEW = {
+    "hostname": ["hostname"],
+    "system": ["os.name", "os.version", "os.arch"],
+    "memory_gb": ["memory.total_gb"],
+    "model": ["machine.vendor", "machine.model"],
+}
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -61,6 +69,8 @@ def run(args: Namespace) -> int:
         print_json({"facts": facts, "unreachable": errors})
     elif args.output == "csv":
         _print_csv([host.name for host in hosts], facts, dict(failed))
+    elif facts and len(hosts) > 1 and sys.stdout.isatty():
+        _print_overview(facts)
     elif facts:
         # PyYAML's type stubs are incomplete.
         dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
@@ -69,6 +79,16 @@ def run(args: Namespace) -> int:
     for name, exc in failed:
         print_error(f"{name}: {one_line(exc.message)}")
     return 1 if failed else 0
+
+
+def _print_overview(facts: dict[str, dict[str, object]]) -> None:
+    rows: list[list[str]] = []
+    for target, found in facts.items():
+        flat = {key: leaf for name, value in found.items() for key, leaf in _leaves(name, value)}
+        cells = (" ".join(str(flat.get(key, "")) for key in keys) for keys in _OVERVIEW.values())
+        rows.append([target, *map(str.strip, cells)])
+    print_table(["target", *_OVERVIEW], rows)
+    print_error("For all facts, name one target, or add --output csv.")
 
 
 def _print_csv(

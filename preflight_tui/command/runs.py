@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+import sys
+import time
 from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
+from preflight.events import RunFinished
 from preflight.events.history import PastRun, has_unreadable_runs, list_runs
 from preflight.history.past_runs import demo_folder, project_runs
 from preflight.project.root import project_folder
 from preflight.run.link.protocol import exited_cleanly, is_listening
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.printing import print_error, print_records, print_table
+from preflight_tui.views.cells import fit_width
+from preflight_tui.views.fleet import format_age
+from preflight_tui.views.sanitize import plain
+
+_MAX_PLAYBOOK_WIDTH = 16
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -26,6 +34,9 @@ def run(args: Namespace) -> int:
         print_error("some runs are not listed: they belong to another account, such as root")
     if not runs and not has_unreadable and (runs := list_runs(demo_folder())):
         print_error("no runs in this folder yet; showing the demo's runs")
+    if runs and args.output != "json" and sys.stdout.isatty():
+        print_table(["run", "age", "mode", "playbook", "result"], map(_brief, runs), wrap=True)
+        return 0
     rows = [_fields(run) for run in runs]
     if args.output != "json":
         for row in rows:
@@ -35,6 +46,31 @@ def run(args: Namespace) -> int:
     elif not has_unreadable:
         print_error("no runs yet; try: preflight-tui demo")
     return 0
+
+
+def _brief(run: PastRun) -> list[str]:
+    """Return a run's row for a terminal. A pipe gets the columns that scripts know."""
+    started, finished = run.started, run.finished
+    if started is None:
+        return [run.run_id, "", "", "", _unfinished_status(run)]
+    mode = "health" if started.health_only else "retry" if started.retry_of else started.mode
+    mode = "exec" if run.is_script and started.playbook.startswith("!") else mode
+    result = _outcome(finished) if finished else _unfinished_status(run)
+    if finished and finished.tasks.changed and mode != "exec":
+        result += "; found changes" if started.mode == "check" else "; made changes"
+    playbook = fit_width(plain(started.playbook), _MAX_PLAYBOOK_WIDTH).rstrip()
+    return [run.run_id, format_age(started.ts, time.time()), mode, playbook, result]
+
+
+def _outcome(finished: RunFinished) -> str:
+    """Count a run's targets by outcome, after its own status unless they imply it."""
+    targets = finished.targets
+    counts = {name: getattr(targets, name) for name in targets.__struct_fields__}
+    text = ", ".join(f"{count} {name.replace('_', ' ')}" for name, count in counts.items() if count)
+    is_implied = counts.get(finished.status) or (
+        finished.status == "failed" and targets.unreachable
+    )
+    return text if is_implied else f"{finished.status}: {text or 'no targets'}"
 
 
 def _fields(run: PastRun) -> dict[str, object]:

@@ -28,6 +28,8 @@ from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import text_of
 
+_MAX_REASONS = 2
+
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
@@ -72,8 +74,9 @@ def _is_sound(status: TargetStatus) -> bool:
 
 
 def _print_text(targets: list[TargetStatus], now: float) -> None:
+    limit = _MAX_REASONS if len(targets) > 1 else None
     rows = [
-        [status.host.name, state_of(status).word, fleet.reason_for(status, now)]
+        [status.host.name, state_of(status).word, fleet.reason_for(status, now, limit)]
         for status in targets
     ]
     print_table(["target", "state", "reason"], rows, wrap=True)
@@ -87,7 +90,7 @@ def _csv_row(status: TargetStatus, now: float) -> dict[str, object]:
     return {
         "target": status.host.name,
         "state": state_of(status).word,
-        "reason": fleet.reason_for(status, now),
+        "reason": fleet.reason_for(status, now, _MAX_REASONS),
         "health": status.verdict,
         "groups": ", ".join(status.host.groups),
         "system": status.system,

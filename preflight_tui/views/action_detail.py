@@ -30,7 +30,7 @@ def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> lis
     if state is State.SKIPPED:
         lines.append(label("reason", [(state_reason(store, row, action.columns.start), "")]))
     ignored = [step for step in action.columns if grid.state(row, step) is State.IGNORED]
-    if state is State.IGNORED:
+    if state is not State.WOULD_CHANGE:  # or they may only be waiting for those changes
         lines += [label("ignored", [(state_reason(store, row, step), "error")]) for step in ignored]
     steps = changing_steps(store, row, action)
     for step in steps[:_MAX_STEPS]:

@@ -122,7 +122,7 @@ def groups_of(status: TargetStatus) -> str:
     return plain(",".join(status.host.groups))
 
 
-def reason_for(status: TargetStatus, now: float) -> str:
+def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> str:
     """Explain a target's state, and then add whatever else keeps it from being up to date."""
     state = state_of(status)
     if status.active_run_waits is not None and state is State.PAUSED:
@@ -144,7 +144,11 @@ def reason_for(status: TargetStatus, now: float) -> str:
             if health.verdict == "unknown"
             and (status.reachable is not False or not health.reason.startswith(UNREACHABLE))
         ),
-        *(describe(each, now) for each in status.uncertainties if not _is_implied(each, status)),
+        *(
+            _with_origin(each, status, now)
+            for each in status.uncertainties
+            if not _is_implied(each, status)
+        ),
     ]
     if state is State.UNCHECKED and not reasons:
         has_playbook = status.assessment is not None and status.assessment.playbooks
@@ -153,8 +157,10 @@ def reason_for(status: TargetStatus, now: float) -> str:
         first, *others = status.assessment.ignored
         more = f" (and {len(others)} more)" if others else ""
         reasons.append(f"ignored: {describe(first, now)}{more}")
-    reasons.append(_doubtful_age(status, state, now))
-    return "; ".join(dict.fromkeys(one_line(reason) for reason in reasons if reason))
+    reasons = [*dict.fromkeys(one_line(reason) for reason in reasons if reason)]
+    if limit is not None and len(reasons) > limit:
+        reasons[limit:] = [f"and {len(reasons) - limit} more"]
+    return "; ".join(filter(None, [*reasons, _doubtful_age(status, state, now)]))
 
 
 def _is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
@@ -199,9 +205,18 @@ def _contact_reasons(status: TargetStatus, now: float) -> list[str]:
     return [_first_line(sighting.error)] if status.reachable is False else []
 
 
+def _with_origin(uncertainty: Uncertainty, status: TargetStatus, now: float) -> str:
+    """Describe an uncertainty. Among several playbooks, a failure also says which and when."""
+    text, playbooks = describe(uncertainty, now), (status.assessment or Assessment()).playbooks
+    if uncertainty.cause is Cause.FAILED and uncertainty.at and len(playbooks) > 1:
+        return f"{text} ({uncertainty.playbook}, {_ago(uncertainty.at, now)})"
+    return text
+
+
 def _failure_reasons(status: TargetStatus, now: float) -> list[str]:
-    if failures := [describe(each, now) for each in status.uncertainties if each.is_failure]:
-        return failures
+    if failures := [each for each in status.uncertainties if each.is_failure]:
+        failures.sort(key=lambda each: each.at, reverse=True)
+        return [_with_origin(each, status, now) for each in failures]
     if (result := status.last_result) is None:
         return []
     return [result.message or f"the {result.mode} of {result.playbook} did not finish"]

@@ -27,9 +27,9 @@ _STATE_PRIORITY = (
     State.CANCELLED,
     State.NOT_AS_APPROVED,
     State.PENDING,
-    State.WOULD_CHANGE,  # in a check, a task that waits for this change counts as ignored
-    State.IGNORED,
     State.CHANGED,
+    State.WOULD_CHANGE,
+    State.IGNORED,
     State.OK,
     State.SKIPPED,
     State.ABSENT,

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from preflight.errors import Reason
 from preflight_tui.views import diagnostics
 from preflight_tui.views.cells import aligned, cell_width, padded
 from preflight_tui.views.clock import format_duration, format_stopwatch
@@ -175,6 +176,31 @@ def _slowest(store: Store) -> Parts:
     return [(f"   slowest: {task} on {name}, {format_duration(cell.elapsed_ms / 1000)}", "muted")]
 
 
+def _other_results(store: Store) -> list[str]:
+    """List each change, ignored failure and unapproved change once, with its targets."""
+    grid, outline = store.grid, store.outline
+    found: dict[tuple[int, str], dict[int, int]] = {}  # by task and outcome: each row's column
+    for (row, column), cell in grid.details.items():
+        outcomes = {
+            "∆ would change" if store.is_check else "~ changed": cell.status == "changed",
+            "x ignored": grid.state(row, column) is State.IGNORED and not store.is_check,
+            "- not approved": cell.reason == Reason.NOT_APPROVED,
+        }
+        for outcome in filter(outcomes.get, outcomes):
+            found.setdefault((outline.number(column), outcome), {}).setdefault(row, column)
+    lines: list[str] = []
+    for (_, outcome), columns in sorted(found.items())[:_MAX_FAILURES]:
+        row, column = min(columns.items())
+        action = outline.builtin_at(column)
+        name = grid.action_on(row, action.action) if action else grid.name_on(row, column)
+        cause = f": {state_reason(store, row, column)}" if outcome == "x ignored" else ""
+        targets = _target_list(store, sorted(columns), _MAX_PADDING)
+        lines.append(f"  {outcome} on {targets}: {name}{cause}")
+    if len(found) > _MAX_FAILURES:
+        lines.append(f"  and {len(found) - _MAX_FAILURES} more")
+    return lines
+
+
 def exit_summary(
     store: Store,
     record: str,
@@ -212,6 +238,7 @@ def exit_summary(
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:
         lines.append(f"  and {len(failures) - _MAX_FAILURES} more")
+    lines += [] if store.script else _other_results(store)
     lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
     if cancelled_targets := cancelled_line(store):
         lines.append(f"  {text_of(cancelled_targets)}")

@@ -70,7 +70,10 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
         raise ConfigError(f"no runs were found for {project}: specify a run id or folder")
     matches = _partial_matches(name, runs) or _partial_matches(name, demos)
     if not matches:
-        raise ConfigError(f"run {name!r} was not found in {project}: see preflight-tui runs")
+        raise ConfigError(
+            f"run {name!r} was not found in {project}: the command 'runs' lists those that "
+            "are kept, and --keep-runs keeps more"
+        )
     if len(matches) > 1:
         more = f" and {len(matches) - _MAX_LISTED} more" if len(matches) > _MAX_LISTED else ""
         listed = ", ".join(run.run_id for run in matches[:_MAX_LISTED])

@@ -13,6 +13,7 @@ from preflight.errors import Problem, Reason
 from preflight.events import (
     Event,
     HealthChecked,
+    ItemFinished,
     PlanRefused,
     RolloutChanged,
     RunFinished,
@@ -42,6 +43,7 @@ def junit_sink(out: TextIO) -> Sink:
     names = TaskNames()
     warnings = Warnings()
     scripts = OwnScripts()
+    failed_items: dict[tuple[str, str], list[str]] = {}  # by target and task
     dry_run = False
 
     def suite(target: str) -> Element:
@@ -75,7 +77,12 @@ def junit_sink(out: TextIO) -> Sink:
                     _add_problem(
                         add_case(event, problem.task), "error", problem.reason, problem.message
                     )
+            case ItemFinished(status="failed" | "ignored") if not is_waiting(event):
+                line = f"item {event.label or event.index}: {event.error}"
+                failed_items.setdefault((event.target, event.task), []).append(line)
             case TaskFinished():
+                if len(items := failed_items.pop((event.target, event.task), [])) > 1:
+                    event = replace(event, error="\n".join([event.error, *items]))
                 _add_result(add_case(event, names.of(event, event.name)), event, dry_run)
             case HealthChecked() if event.phase != "before" and event.verdict is not None:
                 case = add_case(event, "health")
@@ -86,7 +93,11 @@ def junit_sink(out: TextIO) -> Sink:
                     _add_problem(case, "error", Reason.HEALTH_UNKNOWN, event.reason)
                 _set_totals(suite(event.target), float(suite(event.target).get("time", 0)) * 1000)
             case TargetFinished():
-                if event.status == "not_started":
+                if event.status == "not_started" and event.reason == Reason.HALTED:
+                    SubElement(
+                        add_case(event, "tasks"), "skipped", message=_xml_text(event.message)
+                    )
+                elif event.status == "not_started":
                     _add_problem(add_case(event, "connect"), "error", "not started", event.message)
                 elif event.status != "ok" and not _has_problem(suite(event.target)):
                     reason = event.reason or event.status

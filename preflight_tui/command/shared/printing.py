@@ -119,16 +119,22 @@ def _wrap_last_column(
 ) -> list[Sequence[str]]:
     """Wrap the last column onto continuation rows."""
     columns = list(zip(names, *rows, strict=True))
-    other_width = sum(max(map(len, cells)) + len(_GAP) for cells in columns[:-1])
-    longest = max(len(row[-1]) for row in rows) if rows else 0
+    other_width = sum(max(map(cell_width, cells)) + len(_GAP) for cells in columns[:-1])
+    longest = max(cell_width(row[-1]) for row in rows) if rows else 0
     if not _MIN_PROSE_WIDTH <= max_width - other_width < longest:
         return [*rows]
     result: list[Sequence[str]] = []
     for *cells, prose in rows:
-        first, *continuation = textwrap.wrap(prose, max_width - other_width) or [""]
+        first, *continuation = _wrap(prose, max_width - other_width)
         result.append([*cells, first])
         result += [[*("" for _ in cells), line] for line in continuation]
     return result
+
+
+def _wrap(text: str, width: int) -> list[str]:
+    """Wrap to ``width`` cells. textwrap counts characters, and some take two cells."""
+    tries = (textwrap.wrap(text, length) or [""] for length in range(width, 0, -1))
+    return next(lines for lines in tries if max(map(cell_width, lines)) <= width)
 
 
 def _heading(name: str) -> str:

@@ -78,6 +78,15 @@ def test_junit_has_unique_names_and_reports_unstarted_targets(preflight, tmp_pat
     assert "skipped" not in root.attrib, "the schema of Jenkins' xUnit plugin refuses it there"
 
 
+def test_junit_names_every_failed_item(preflight, tmp_path):
+    task = "{for_each: [one, two], assert: {that: 'false'}}"
+    (tmp_path / "site.yml").write_text(f"tasks: [{task}]\n")
+    root = ET.fromstring(preflight("apply", "site.yml", "--output", "junit").out)
+    text = next(root.iter("failure")).text
+    assert "item one: " in text
+    assert "item two: " in text
+
+
 def test_junit_reports_configuration_errors(preflight, tmp_path):
     (tmp_path / "site.yml").write_text("tasks:\n  - name: x\n    fil: {dest: /a}\n  - shel: {}\n")
     result = preflight("apply", "site.yml", "--output", "junit")

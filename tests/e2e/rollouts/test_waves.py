@@ -135,6 +135,7 @@ def test_a_saved_review_is_applied_in_waves(site):
         "apply", "--reviewed", "review.json", "--waves", "b", "--output", "junit", code=1
     )
     assert 'type="halted"' in report
+    assert report.count('<skipped message="the rollout halted"') == 2
     assert values(site) == ["-", "bad", "-"]
 
 

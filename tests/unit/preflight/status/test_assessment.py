@@ -299,6 +299,10 @@ async def test_a_failure_is_named_and_outlasts_other_playbooks(site):
     reason = reason_for(await site.status(), 0)
     assert reason.startswith("Look: ")
     assert "no desktop is installed" in reason
+    site.other({"name": "Newer", **sh("false")})
+    await site.apply("other.yml")
+    reason = reason_for(await site.status(), 0, limit=1)
+    assert reason.startswith("Newer: sh ended with exit code 1 (other.yml, just now); and ")
 
 
 @pytest.mark.parametrize(

@@ -88,3 +88,12 @@ def test_piped_table_is_not_truncated(
     print_table(COLUMNS, RUNS)
     printed = capsys.readouterr().out
     assert all(cell in printed for row in RUNS for cell in row)
+
+
+def test_wrapping_loses_no_wide_text(capsys, monkeypatch):
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "40")
+    print_table(["name", "reason"], [["展示", "展示室 word " * 9]], wrap=True)
+    out = capsys.readouterr().out
+    assert (out.count("展示室"), out.count("word")) == (9, 9)
+    assert max(map(cell_len, out.splitlines())) <= 40

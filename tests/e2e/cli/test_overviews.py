@@ -1,0 +1,23 @@
+"""On a terminal, ``runs`` and ``facts`` print one short row for each run or target."""
+
+from preflight_tui.command.parser import parse
+from tests.support.site import Site, sh
+
+
+def test_runs_and_facts_on_a_terminal(tmp_path, monkeypatch, capsys):
+    site = Site(tmp_path)
+    site.targets("a", "b")
+    site.playbook(sh("test {{ target.name }} = a"))
+    site.run("apply", "site.yml", code=1)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "80")
+
+    def rows(command):
+        args = parse([command], "preflight")
+        assert args.handler(args) == 0
+        return capsys.readouterr().out.splitlines()[1:]
+
+    (run,) = rows("runs")
+    assert run.endswith("  1 ok, 1 failed; made changes")
+    assert [row.split()[0] for row in rows("facts")] == ["a", "b"]
