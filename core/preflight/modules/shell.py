@@ -246,7 +246,9 @@ class ShellModule(CommandModule):
             raise NotStartedError(problem)
         if result.exit_code != 0:
             raise ModuleError(_failure_message(params, result))
-        return ApplyResult(message=only_line(result, f"ran {_display_command(params)}"))
+        lines = len((params.script or "").strip().splitlines())
+        what = f"a script of {lines} lines" if lines > 1 else _display_command(params)
+        return ApplyResult(message=only_line(result, f"ran {what}"))
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""

@@ -141,8 +141,17 @@ def test_a_cancel_that_also_ends_the_reader_points_to_the_report(site):
 
 
 def test_a_machine_that_missed_the_review_needs_another(site):
+    (site / "site.yml").write_text(SITE + 'health: [{shell: {cmd: "true"}}]')
     check = ["check", "site.yml", "-t", "cafe,basement", "--save", "seen.json"]
     assert suggested(preflight(site, *suggested(preflight(site, *check)))) == check
+    write_inventory(site, ["cafe", "basement"])
+    assert "unreachable during the review" in preflight(site, "retry").out
+
+
+def test_the_lines_of_a_script_are_not_joined(site):
+    (site / "two.yml").write_text('tasks: [{shell: {script: "cd /\\ntrue"}}]')
+    assert "would run:\n      cd /\n      true\n" in preflight(site, "check", "two.yml").out
+    assert "ran a script of 2 lines" in preflight(site, "apply", "two.yml", "-t", "cafe").out
 
 
 def test_exec_and_debug_show_their_output(site):

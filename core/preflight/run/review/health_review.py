@@ -15,7 +15,7 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import BoundInputs
 from preflight.run.review.hashing import Hasher, changed_parts, clues_to, keyed_digest
-from preflight.run.review.refusal import CHANGED, difference
+from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference
 
 
 async def health_digest(plan: TargetPlan, context: TargetContext) -> str:
@@ -37,6 +37,8 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     keys = b"", *context.review_keys
     if any(keyed_digest(key, digests) == reviewed for key in keys):
         return ""
+    if plan.host.name in context.review.unreachable:
+        return f"the target was unreachable during the review: {CHECK_AGAIN}"
     # Under any key but the review's, all parts seem to have changed.
     names = min((changed_parts(key, parts, clues) for key in keys), key=len)
     return difference(names or ["the health checks or their inputs"], CHANGED).message

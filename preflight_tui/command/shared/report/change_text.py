@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
-from itertools import groupby
+from itertools import groupby, takewhile
 
 from preflight.events import Change
 from preflight.events.types import format_bytes
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.command.shared.report.layout import INDENT, Layout
+from preflight_tui.command.shared.report.problems import without_condition
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.differences import Difference, Differences, UserTask
 from preflight_tui.views.outlook import detail_lines, headline, outlook_lines, preview_lines
@@ -100,12 +101,16 @@ class ChangeText:
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
         layout, outlook = self._layout, group.outlook
         waits = headline(outlook, self._differences.name_of)
+        if not self._for_review and (script := _script_lines(group)):
+            code = _indented([[(line, "")] for line in script])
+            return layout.wrap("would run:") + layout.cut(code, _MAX_NEW_LINES)
         lines: list[Parts] = []
         if outlook.behind_links or outlook.may_delete:
             lines += layout.wrap(waits, "changed")
         elif group.has_no_diff and (text := self._summary(task, group)):
             lines += layout.wrap(text)
         if group.waits and (cause := group.message.partition(f"{NOT_CHECKED_YET}: ")[2]):
+            cause = without_condition(cause) if task.is_action else cause
             lines += layout.wrap(f"waits, because now: {plain_lines(cause)[0]}", "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
@@ -212,6 +217,15 @@ class ChangeText:
                 ", ".join(paths)
             )
         return self._layout.wrap(text, "error")
+
+
+def _script_lines(group: Difference) -> list[str]:
+    """Return a script of several lines, which the task's message joins into one."""
+    details = detail_lines(group.outlook)
+    if "script:" not in details or not group.message.startswith("would run ") or group.may_delete:
+        return []
+    rest = filter(None, details[details.index("script:") + 1 :])
+    return list(takewhile(lambda line: line.startswith(" "), rest))
 
 
 def _shared_length(one: str, other: str) -> int:

@@ -149,6 +149,8 @@ class Problems:
             return
         task = self._differences.user_task(event.task, event.name)
         cause = (progress and progress.item_errors()) or event.error or event.message
+        if task[0] != event.task and event.reason == Reason.ASSERTION_FAILED:
+            cause = without_condition(cause)
         if event.reason == Reason.NOT_AS_REVIEWED:
             self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
         elif event.status == "failed":
@@ -220,6 +222,11 @@ class Problems:
         if host := re.sub(r"^.*@|:\d+$", "", self._addresses.get(target, "")):
             text = re.sub(rf"{re.escape(host)}(:\d+)?", lambda _: target, text)
         return tuple(around_name(target, text))
+
+
+def without_condition(error: str) -> str:
+    """Reduce a failed ``assert`` of a built-in action to its advice."""
+    return error.partition(" is false: ")[2] or error
 
 
 class _Progress(msgspec.Struct):

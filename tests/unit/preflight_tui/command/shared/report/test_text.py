@@ -97,7 +97,10 @@ def test_an_action_says_what_it_found_and_why_it_waits():
         TargetStarted(target="a", transport="local", actions=actions),
         TaskFinished(task="Git/s", status="changed", message="has local changes", **step),
         TaskFinished(
-            task="Screen/s", status="ignored", error=f"{NOT_CHECKED_YET}: no desktop", **step
+            task="Screen/s",
+            status="ignored",
+            error=f"{NOT_CHECKED_YET}: found is false: no desktop",
+            **step,
         ),
     ]
     assert report(collect(["a"], events)) == [
