@@ -24,6 +24,7 @@ from preflight_tui.command.shared.preparation import prepare_request
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.prompts import launcher_channel
 from preflight_tui.command.shared.report.next_command import Invocation, typed
+from preflight_tui.command.shared.secret_vars import warn_about_plain_secrets
 from preflight_tui.command.shared.signals import abort, counted_signals
 from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
@@ -41,6 +42,7 @@ def run_request(request: Request, args: Namespace, *, observer: Observer | None 
     gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of a run's CPU time
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     prepared = prepare_request(request, args, fetch=True)
+    warn_about_plain_secrets(getattr(args, "var", []))
 
     def on_start(folder: Path) -> None:
         nonlocal record

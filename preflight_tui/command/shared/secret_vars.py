@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from preflight.events.masking.names import is_sensitive_name
 from preflight.secrets.prompts import question_for
+from preflight_tui.command.shared.printing import print_warning
 
 FLAG = "--secret-var"
 
@@ -45,3 +47,10 @@ def without_values(argv: Sequence[str]) -> list[str]:
 def _name_or_file(argument: str) -> str:
     name, _, value = argument.partition("=")
     return argument if value[:1] == "@" else name
+
+
+def warn_about_plain_secrets(overrides: list[str]) -> None:
+    """Warn about each ``-e`` whose name suggests a secret, since a run stores it for a retry."""
+    for name, _, value in (override.partition("=") for override in overrides):
+        if value and not value.startswith("secret:") and is_sensitive_name(name.split(".")[-1]):
+            print_warning(f"-e {name} is stored with the run in plain text: use --secret-var")

@@ -63,7 +63,9 @@ def test_missing_value_is_reported_without_a_terminal(tmp_path: Path) -> None:
 def test_retry_accepts_a_request_from_an_earlier_version(tmp_path: Path) -> None:
     write_project(tmp_path)
     args = ("apply", "site.yml", "-e", "a.token=hunter2-long", "--run-id", "old")
-    assert preflight(tmp_path, *args).code == 1
+    result = preflight(tmp_path, *args)
+    assert result.code == 1
+    assert "-e a.token is stored with the run in plain text" in result.err
     request = {
         "playbook": "site.yml",
         "overrides": ["a.token=hunter2-long"],
