@@ -452,6 +452,8 @@ def test_git_sync(kiosk: Kiosk) -> None:
     kiosk.converge("linux-git-sync", inputs)
     second = commit("two")
     assert f"{dest}: {first} → {second}" in kiosk.check("linux-git-sync", inputs)
+    (dest / "page").write_text("edited")
+    assert f"would be discarded for commit {second[:12]}" in kiosk.check("linux-git-sync", inputs)
     kiosk.preflight("apply", 0)
     assert (dest / "page").read_text() == "two"
     (dest / "page").write_text("three")

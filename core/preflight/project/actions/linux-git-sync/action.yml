@@ -56,10 +56,10 @@ tasks:
             [ ! -e "$journal" ] || differs "an interrupted sync would be completed"
             changed=$(repo status --porcelain --untracked-files=no) || differs "the repository is damaged"
             head=$(head_commit)
-            [ "$head" = "$wanted" ] || differs "${head:-nothing} → $wanted"
             [ "$SYNC_RESET" != false ] || changed=
             [ "$SYNC_CLEAN" = false ] || changed=$changed$(repo clean -nd) || exit 2
-            [ -z "$changed" ] || differs "has local changes"
+            [ -z "$changed" ] || differs "has local changes, which would be discarded for commit $(printf %.12s "$wanted")"
+            [ "$head" = "$wanted" ] || differs "${head:-nothing} → $wanted"
           }
 
           # The journal exists from the first write until everything is on disk. Its first line is the
