@@ -85,7 +85,7 @@ async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = N
     unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, items)]
     names = [*items, *(installed.entries if installed else ())]
     only = {name for name in names if "/" not in name} if goal.build else None
-    excludes = Excludes([*goal.ignored, *unlisted])
+    excludes = Excludes([*goal.exclude, *unlisted])
     return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
 
 
@@ -130,7 +130,8 @@ async def _find_installed(
         if dest.entries:
             whole = await folders_of(ctx).scan(goal.path, goal.spared, in_use=True)
         installed = await manifest_from_stamps(whole, goal.select(whole), ctx)
-    if dest.entries and not installed.entries.keys() <= dest.entries.keys():
+    dropped = installed.entries.keys() - goal.select(dest).keys()
+    if dest.entries and any("/" not in name for name in dropped):
         dest = await scan_dest(goal, ctx, installed)
     return dest, installed
 

@@ -223,13 +223,26 @@ async def test_link_of_the_machine_is_kept_or_saved_but_never_followed(app):
     assert read_tree(disk) == {"film": b"1"}
 
 
-async def test_excluded_files_are_no_part_of_the_build(app):
-    app.build({"debug/a.pdb": b"1", "a": b"0", "b": b"0"})
+async def test_excluded_files_are_left_to_another_task_with_one_warning(app):
+    app.build({"media/film": b"1", "a": b"0", "b": b"0"})
     await app.deploy()
-    mine = {"mine.pdb": b"1", "a": b"1", "b": b"1"}
-    write_tree(app.dest, mine)
-    await app.deploy(exclude=["*.pdb"], keep=["a, /b"])
-    assert files_in(app.dest) == {"start": b"go", **mine}
+    mine = {"a": b"1", "b": b"1"}
+    write_tree(app.dest, mine | {"media/film": b"2"})
+    app.build({"media/film": b"1", "a.pdb": b"", "a": b"0", "b": b"0"})
+    await app.deploy(exclude=["*.pdb", "/media/"], keep=["a, /b"])
+    assert app.warnings == [f"excluded files of an earlier build stay in {app.dest}: '/media'"]
+    app.build({})
+    await app.deploy()
+    assert files_in(app.dest) == {"start": b"go", "media/film": b"2", **mine}
+
+
+async def test_check_does_not_announce_the_removal_of_a_folder_with_saves(app):
+    app.build({"saves": None, "empty": None})
+    await app.deploy()
+    write_tree(app.dest, {"saves/1": b"1"})
+    app.build({})
+    check = await app.bench.check("sync", src="build", build=True, **app.task)
+    assert [change.path for change in check.changes] == [f"{app.dest}/empty"]
 
 
 async def test_single_file_replaces_the_one_before(app):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from preflight.modules.support.apps.manifest import Manifest
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.plan import SyncPlan
 from preflight.modules.support.transfer.tree import Tree, parent_of, stays_inside, without_excluded
@@ -22,7 +23,7 @@ def saving_warning(verb: str, names: Sequence[str], folder: str) -> str:
 def build_warnings(
     goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan, owner: str | None
 ) -> Iterator[str]:
-    """Yield what is only worth saying before the first deploy, or before a link is created."""
+    """Yield what is worth saying once: a later apply does not repeat it."""
     if not installed.entries and (unknown := _unknown_in_copy(goal, dest, items)):
         yield (
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
@@ -33,6 +34,13 @@ def build_warnings(
                 f"some of the other files in {goal.path} do not belong to the app's account: "
                 "use chown on those that the app must write"
             )
+    excludes, dropped = Excludes(goal.exclude), installed.found_in(dest).keys() - items.keys()
+    if released := sorted(
+        name
+        for name in dropped
+        if excludes.match(name, is_folder=dest.entries[name].kind != "file")
+    ):
+        yield f"excluded files of an earlier build stay in {goal.path}: {_some(released)}"
     if outside := [name for name, link in plan.links.items() if not stays_inside(name, link)]:
         yield (
             f"links lead out of the build: {_some(outside)}; "

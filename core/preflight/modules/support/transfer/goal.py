@@ -41,11 +41,6 @@ class Goal(NamedTuple):
         return bool(self.keep or self.build)
 
     @property
-    def ignored(self) -> Sequence[str]:
-        """The patterns for what is not even listed. A build simply lacks its excluded files."""
-        return () if self.build else self.exclude
-
-    @property
     def spared(self) -> Excludes:
         """What is never replaced or deleted."""
-        return Excludes([*self.ignored, *self.keep])
+        return Excludes([*self.exclude, *self.keep])
