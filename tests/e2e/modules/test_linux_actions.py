@@ -170,7 +170,7 @@ def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> No
     assert (first, last) == ("--kiosk", url)
     assert {"--incognito", "--private-window"} & set(options)
     if browser == "chromium":
-        assert "--password-store=basic" in options
+        assert {"--password-store=basic", "--disk-cache-dir=/dev/null"} <= set(options)
     else:
         policies = json.loads((kiosk.etc / "firefox/policies/policies.json").read_text())
         assert policies["policies"]["OverrideFirstRunPage"] == ""

@@ -21,6 +21,9 @@ from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 
 pytestmark = [needs_namespaces, pytest.mark.slow]
+needs_node = pytest.mark.skipif(
+    not shutil.which("node", path=os.defpath), reason="node is not installed"
+)
 
 UID = 60555
 AS_KIOSK = ["setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups"]
@@ -586,7 +589,7 @@ require("http").createServer((_, reply) => reply.end(version)).listen(process.ar
 """
 
 
-@pytest.mark.skipif(not shutil.which("node", path=os.defpath), reason="node is not installed")
+@needs_node
 def test_browser_waits_for_its_server_but_not_for_ever(exhibit):
     with socket.create_server(("127.0.0.1", 0)) as unused:
         port = unused.getsockname()[1]
@@ -658,3 +661,34 @@ def test_launcher_of_release_0_5_is_taken_over_with_true_health(exhibit):
     exhibit.control("restart", "show")
     exhibit.has_run("1 1 1")
     exhibit.wait_for_status("healthy", 0)
+
+
+SAVES_SLOWLY = b"""
+const fs = require("fs"), child = require("child_process").spawn("sleep", ["600"]);
+process.once("SIGTERM", () => setTimeout(() => {
+  fs.writeSync(1, "saving\\n");
+  fs.writeFileSync("save", `signal of the child: ${child.signalCode}`);
+  process.exit();
+}, 2000));
+console.log("ready");
+"""
+
+
+@needs_node
+def test_app_saves_undisturbed_behind_a_script_and_a_pipe(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh\nnode app | tee log\n", app=SAVES_SLOWLY)
+    exhibit.deploy()
+    exhibit.wait_for_log("ready")
+    exhibit.control("stop", "show")
+    assert (exhibit.dest / "save").read_text() == "signal of the child: null"
+
+
+@pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="the system has no Python")
+def test_command_of_a_venv_runs_in_its_new_place(exhibit):
+    exhibit.build(
+        "1", **{"venv/bin/serve": b"#!/gone/venv/bin/python3\nimport sys; print(sys.prefix)"}
+    )
+    venv = exhibit.folder / "build/venv"
+    subprocess.run(["/usr/bin/python3", "-m", "venv", "--without-pip", venv], check=True)
+    exhibit.deploy(command="venv/bin/serve")
+    exhibit.wait_for_log("/srv/it's a show/venv\n")

@@ -59,9 +59,10 @@ find_server() {
   case $host in *]) ;; *:*) port=${host##*:} host=${host%:*} ;; esac
   host=${host#[}
   host=${host%]}
-  case $host in localhost | 127.* | ::1) ;; *) [ -z "$http_proxy$https_proxy$all_proxy" ] ;; esac
+  is_local || [ -z "$http_proxy$https_proxy$all_proxy" ]
 }
 
+is_local() { case $host in localhost | 127.* | ::1 | 0.0.0.0) ;; *) return 1 ;; esac; }
 server_answers() { timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null; }
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 
@@ -80,6 +81,15 @@ wait_for_server() {
   rm -f "$PREFLIGHT_WAITING"
   server_answers
 }
+
+# A server on this machine may have a new build, which the browser's cache would hide.
+if find_server && is_local; then
+  case $browser in
+    *firefox*) rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}"/mozilla/firefox/*/cache2 \
+      "$HOME"/snap/firefox/common/.cache/mozilla/firefox/*/cache2 ;;
+    *) set -- "$@" --disk-cache-dir=/dev/null ;;
+  esac
+fi
 
 if ! find_server || ! command -v bash >/dev/null || wait_for_server; then
   "${executable:-$browser}" "$@" "$url" || exit

@@ -124,15 +124,46 @@ find_process() {
 # Look twice, since one look can miss a process that is just handing over to its child.
 has_processes() { find_process || find_process; }
 
+is_among() { case " $2 " in *[!0-9]"$1"[!0-9]*) ;; *) return 1 ;; esac; }
+
+# A program closes its own children, in the order that saves their data. A shell does not. A filter
+# such as tee ends with its input, and the app may still print while it saves.
+is_closed_by_another() {
+  read_process "$1" || return 0
+  case $comm in tee | cat | ts | logger | grep | sed | *awk) [ ! -p "/proc/$1/fd/0" ] || return 0 ;; esac
+  while is_among "$parent" "$pids"; do
+    is_shell "$parent" && read_process "$parent" || return 0
+  done
+  return 1
+}
+
+# Send one SIGTERM to each process of $unasked whose turn has come. A second can cut a save short.
+ask_to_close() {
+  ready= later=
+  for pid in $unasked; do
+    if is_closed_by_another "$pid"; then later="$later $pid"; else ready="$ready $pid"; fi
+  done
+  unasked=$later
+  [ -z "$ready" ] || kill $ready 2>/dev/null
+}
+
+# With "asked", someone else is already sending the SIGTERMs.
 end_processes() {
+  if [ "$1" = asked ]; then unasked=; else unasked=$(processes); fi
   read_clock
-  asked=$now signal=TERM
+  asked=$now
   while pids=$(processes); [ -n "$pids" ]; do
     [ $((now - asked)) -lt $PATIENCE_S ] || die "$name does not end: restart the machine"
-    kill -$signal $pids 2>/dev/null
+    if [ $((now - asked)) -le $CLOSE_S ]; then
+      ask_to_close
+    else
+      # A child whose parent has passed nothing on gets a last second.
+      [ -z "$unasked" ] || { kill $unasked 2>/dev/null; sleep 1; }
+      unasked=
+      kill -KILL $pids 2>/dev/null
+    fi
     sleep 0.1
     read_clock
-    if [ $((now - asked)) -gt $CLOSE_S ]; then signal=KILL; else signal=0; fi
   done
 }
 
@@ -153,7 +184,7 @@ is_managed() (
   read_process "$1" || exit 0
   own_comm=$comm
   [ -z "$code" ] && ! is_in_background "$1" && has_loop "$parent" && exit
-  while ancestor=$parent; echo "$members" | grep -qx "$ancestor" && read_process "$ancestor"; do
+  while ancestor=$parent; is_among "$ancestor" "$members" && read_process "$ancestor"; do
     has_window "$ancestor" && exit
     [ -n "$code" ] || is_shell "$ancestor" || [ "$comm" = "$own_comm" ] || exit 0
   done
@@ -238,8 +269,10 @@ watch_command() {
     elif [ -n "$code" ] && ! has_processes; then
       log "its last process has ended"
       return
-    elif [ -z "$closed" ] || [ $((now - closed)) -lt $WINDOW_S ]; then
+    elif [ -z "$closed" ]; then
       report windowless
+    elif [ $((now - closed)) -lt $WINDOW_S ]; then
+      report closed
     elif has_moved_on; then
       closed=
     else
@@ -388,7 +421,7 @@ run_once() {
   prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
   watch_command $!
   report ending
-  end_processes
+  if is_blocked && [ ! -e "$paused" ]; then end_processes asked; else end_processes; fi
 }
 
 supervise() {
@@ -431,6 +464,9 @@ can_mount_appimage() {
   ! head -c 200000 "$program" | grep -qaF libfuse.so.2 || /sbin/ldconfig -p | grep -qF libfuse.so.2
 }
 
+# Such a script names its Python by the path at which the venv was made.
+is_venv_script() { [ -f "${program%/*}/../pyvenv.cfg" ] && head -n 2 "$program" | grep -qIE "^(#!|'+exec').*/python"; }
+
 execute() {
   # This process has the mark, so either root finds it, or it sees root's file.
   ! is_blocked || exit 0
@@ -446,9 +482,11 @@ execute() {
   case $program in
     *.[Jj][Aa][Rr]) [ "$(head -c 2 "$program")" != PK ] || set -- java -jar "$@" ;;
     *.[Aa]pp[Ii]mage) can_mount_appimage || export APPIMAGE_EXTRACT_AND_RUN=1 ;;
+    */bin/*) ! is_venv_script || set -- "${program%/*}/python" "$@" ;;
   esac
   # Nobody reads the terminal, so ask for neither colours nor a pager.
-  if [ -t 1 ]; then export TERM=dumb NO_COLOR=1 PAGER=cat; else export PYTHONUNBUFFERED=1; fi
+  export TERM=dumb NO_COLOR=1 PAGER=cat
+  export PYTHONUNBUFFERED=1 # behind a pipe, or if there is no terminal
   [ ! -e "$app/environment" ] || . "$app/environment"
   exec "$@"
 }
@@ -514,7 +552,7 @@ assess() {
       uptime=$((now - started))
       [ $uptime -lt $HEALTHY_S ] || verdict=healthy
     fi
-    [ "$phase" != windowless ] || [ $((now - started)) -lt $HEALTHY_S ] || verdict=unhealthy
+    case $phase in windowless | closed) [ $((now - started)) -lt $HEALTHY_S ] || verdict=unhealthy ;; esac
     [ "$now" -ge "$unhealthy_until" ] || verdict=unhealthy
   else
     phase=
@@ -554,7 +592,8 @@ health() {
       [ "$crashes" != 1 ] || unhealthy "has crashed in its first hour, $last"
       unhealthy "has crashed $crashes times, last $last"
     fi
-    [ "$phase" != windowless ] || [ "$now" -lt $deadline ] || unhealthy "has no window"
+    [ "$phase" != windowless ] || [ $((now - started)) -lt $((PATIENCE_S - HEALTHY_S)) ] ||
+      unhealthy "has no window, and its command has ended"
     [ "$now" -lt $deadline ] || unhealthy "does not stay up"
     sleep 1
   done
