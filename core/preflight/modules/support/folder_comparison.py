@@ -84,7 +84,10 @@ async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = N
         items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
     unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, items)]
     names = [*items, *(installed.entries if installed else ())]
-    only = {name for name in names if "/" not in name} if goal.build else None
+    is_first_deploy = installed is not None and installed.is_empty
+    only = (
+        {name for name in names if "/" not in name} if goal.build and not is_first_deploy else None
+    )
     excludes = Excludes([*goal.exclude, *unlisted])
     return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
 
@@ -126,10 +129,9 @@ async def _find_installed(
     """Return the manifest of the folder, with a listing that covers its entries too."""
     installed = await read_manifest(dest, app, ctx)
     if installed is None:
-        whole = dest
         if dest.entries:
-            whole = await folders_of(ctx).scan(goal.path, goal.spared, in_use=True)
-        installed = await manifest_from_stamps(whole, goal.select(whole), ctx)
+            dest = await scan_dest(goal, ctx, Manifest({}, ""))
+        return dest, await manifest_from_stamps(dest, goal.select(dest), ctx)
     dropped = installed.entries.keys() - goal.select(dest).keys()
     if dest.entries and any("/" not in name for name in dropped):
         dest = await scan_dest(goal, ctx, installed)
@@ -161,12 +163,25 @@ async def compare(
         plan.treat_as_build(owned, unedited, is_recorded=installed == build.wanted)
     for name, item in items.items():
         plan.add(name, *item)
-    if installed and not installed.entries:  # a copy made by hand is often root's
-        for name in sorted((all_items.keys() - items.keys()) & dest.entries.keys()):
+    if installed and installed.is_empty:
+        for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
             plan.correct_access(name, dest.entries[name])
     plan.finish(goal.spared, delete=goal.delete or bool(build))
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     return Comparison(goal, dest, permissions, plan, build)
+
+
+def _to_hand_over(items: Items, dest: Tree) -> set[str]:
+    """Return what a first deploy gives to the app's account, since root may have come first.
+
+    That is the build's entries, even if kept, and the folders that root made with the usual mode.
+    """
+    usual_folder = "directory", "0", 0o755, dest.device
+    return {
+        name
+        for name, entry in dest.entries.items()
+        if name in items or (entry.kind, entry.uid, entry.mode, entry.device) == usual_folder
+    }
 
 
 def _without_kept(items: Items, goal: Goal, dest: Tree) -> Items:

@@ -267,12 +267,19 @@ async def test_files_that_come_and_go_do_not_fail_a_check(app):
 
 @as_root
 async def test_folder_goes_to_the_account_and_foreign_files_keep_their_owner(app):
-    write_tree(app.dest, {"machine.json": b"{}", "config/a": b"mine", "b": b"mine", "start": b"go"})
+    write_tree(
+        app.dest,
+        {"etc/show/machine.json": b"{}", "config/a": b"mine", "b": b"mine", "start": b"go"},
+    )
+    (app.dest / "private").mkdir(0o700)
     app.build({"config/a": b"", "config/new": b"", "b": b""})
     await app.deploy(owner="1234", keep=["/config/", "/b"])
     assert "use chown" in app.warnings[-1]
     paths = (app.dest, *app.dest.rglob("*"))
-    assert [path.name for path in paths if path.stat().st_uid != 1234] == ["machine.json"]
+    assert {path.name for path in paths if path.stat().st_uid != 1234} == {
+        "machine.json",
+        "private",
+    }
 
 
 @as_root

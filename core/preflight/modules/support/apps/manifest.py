@@ -60,6 +60,11 @@ class Manifest(NamedTuple):
             f"{source} {short_digest(ascii(content))[:8]}".strip(),
         )
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether no build has been deployed to the folder yet."""
+        return not (self.entries or self.label)
+
     def together_with(self, other: Manifest) -> Versions:
         return {
             name: sorted({*self.entries.get(name, ()), *other.entries.get(name, ())})

@@ -24,7 +24,7 @@ def build_warnings(
     goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan, owner: str | None
 ) -> Iterator[str]:
     """Yield what is worth saying once: a later apply does not repeat it."""
-    if not installed.entries and (unknown := _unknown_in_copy(goal, dest, items)):
+    if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items)):
         yield (
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
