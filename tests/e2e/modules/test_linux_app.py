@@ -294,11 +294,16 @@ def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
     own = dict.fromkeys(["db.txt", "v.db", "v.db-wal", "scores"], b"1")
     write_tree(exhibit.dest, build | own)
     keep = ["/v.db", "/srv/it's a show/scores"]
-    output = exhibit.deploy(keep=keep)
+    by_hand = f"cd /srv/it*show; echo; exec {AS_GRAPHICAL} cat"
+    command = [*ENTER, exhibit.folder, "sh", "-c", by_hand]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as copy:
+        copy.stdout.readline()
+        output = exhibit.deploy(keep=keep)
+    assert f"cat (process {copy.pid}) also runs from /srv/it's a show" in output
     assert [name for name in own if name in output] == ["db.txt"]
     assert read_tree(exhibit.dest) == build | own
     assert exhibit.dest.stat().st_uid == UID
-    assert "db.txt" not in exhibit.deploy(keep=keep)
+    assert not re.search(r"db\.txt|also runs", exhibit.deploy(keep=keep))
 
 
 @pytest.mark.skipif(not shutil.which("javac", path=os.defpath), reason="no JDK is installed")
@@ -483,7 +488,7 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
         exhibit.has_run("old")
         assert exhibit.control("stop", "browser") == (0, "stopped browser\n")
         assert not alive(old)
-        exhibit.control("start", "browser")
+        exhibit.preflight("apply", 0)
     exhibit.has_run("old new")
     assert exhibit.control("restart", "browser") == (0, "browser is started\n")
     exhibit.has_run("old new new")

@@ -120,6 +120,16 @@ tasks:
           echo "$NAME is to be started"
           exit 1
 
+  # Before the first apply, a check finds no launcher to ask.
+  - name: Look for a copy that was started by hand
+    when: *installs
+    read_only: true
+    ignore_errors: true
+    shell:
+      cmd: sh
+      env: {NAME: "{{ name }}"}
+      args: [-c, '! /usr/local/bin/preflight-app other-copies "$NAME" 2>/dev/null | grep -m 1 . >&2']
+
   - name: Remove
     when: state == 'absent'
     shell:

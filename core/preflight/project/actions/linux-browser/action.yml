@@ -206,3 +206,9 @@ tasks:
       env: {CHANGED: "{{ settings.changed }}"}
       unless: [sh, -c, *restart, sh, check]
       args: [-c, *restart, sh, apply]
+
+  - name: Start a stopped browser
+    shell:
+      cmd: /usr/local/bin/preflight-app
+      args: [start, browser]
+      unless: [test, "!", -e, /etc/preflight/apps/browser/stopped]

@@ -679,6 +679,27 @@ refuse_twin() {
     "and give $name 'folder: $folder'; to run both, give them different args or environment"
 }
 
+# Print a line for each program that runs from the folder without a launcher, like a copy started by
+# hand. Closing it would not help, since whatever started it would do so again.
+print_other_copies() {
+  read_settings "$app/next" && [ -d "$folder" ] || return 0
+  [ ! "$folder" -ef "$(getent passwd "$account" | cut -d: -f6)" ] || return 0 # all of a desktop runs there
+  real=$(realpath "$folder") executable=$(PATH=$PATH:/usr/games && command -v "$program")
+  candidates=$(
+    find /proc/[0-9]*/exe /proc/[0-9]*/cwd -maxdepth 0 -printf '%h/ %l/\n' | grep -F " $real/"
+    grep -lF "$real/" /proc/[0-9]*/cmdline
+  )
+  for pid in $(printf '%s\n' "$candidates" | cut -d/ -f3 | sort -nu); do
+    grep -q '^Max file locks  *unlimited' "/proc/$pid/limits" && [ "/proc/$pid/root$app" -ef "$app" ] || continue
+    read_process "$pid" && ! is_shell "$pid" || continue
+    case $(readlink "/proc/$pid/exe") in
+      "$real"/*) ;;
+      *) [ "/proc/$pid/exe" -ef "$executable" ] || has_window "$pid" || continue ;;
+    esac
+    printf '%s\n' "$comm (process $pid) also runs from $folder: if it is an old copy of $name, close it and remove its autostart"
+  done
+} 2>/dev/null
+
 # During a pause, an app that we closed would not come back.
 refuse_if_paused() {
   [ ! -e "$paused" ] || die "$name is paused: run 'preflight-app resume' first"
@@ -889,6 +910,7 @@ control() {
     start | start-afresh) start ;;
     restart) restart ;;
     program) print_program ;;
+    other-copies) print_other_copies ;;
     stop) write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
     health) find_account || die "$name has not been started"; as_account own-health ;;
@@ -904,7 +926,7 @@ control() {
 }
 
 case $verb in
-  start | start-afresh | restart | stop | remove | health | is-started | program | hold | release | renew) control ;;
+  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause)
     refuse_name
