@@ -292,6 +292,9 @@ def _builtin_action(spec: TaskSpec, scopes: Scopes) -> str:
     for action in reversed([*spec.actions]):
         if action.ref.startswith(BUILTIN_PREFIX):
             with suppress(PreflightError):
+                is_unnamed_app = action.name.endswith("-app") and action.ref.endswith(action.name)
+                if is_unnamed_app:
+                    return f"{action.name} {render('{{ name }}', scopes.within(action))}"
                 return str(render(action.name, scopes.of(action)))
             return action.name
     return ""

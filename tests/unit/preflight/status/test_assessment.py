@@ -262,6 +262,11 @@ async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monke
     assert await site.verdict() == IN_ORDER
 
 
+async def test_an_unnamed_app_goes_by_the_name_of_the_app(site):
+    site.playbook({"uses": "preflight/linux-app", "with": {"name": "quiz"}}, targets="here")
+    assert [each.action for each in (await site.status()).uncertainties] == ["linux-app quiz"]
+
+
 async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
     monkeypatch.setattr("preflight.history.target_history._MAX_RESULTS", 2)
     for run in (site.apply, site.check, site.check, site.check):
