@@ -96,7 +96,7 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
     with x_server(":93"), wine_prefix(tmp_path / "prefix", DISPLAY=":93") as wine:
         show = Show(wine)
         write_tree(show.dest, show.build(b"1"))
-        saves = {"saves/größe": b"9"}
+        saves = {"größe.sav": b"9"}
         write_tree(show.dest, saves)
         async with wine.target() as target, module_bench(target, tmp_path) as bench:
 
@@ -111,6 +111,8 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
             with show.launcher() as launcher:
                 show.wait_for(f"showing 1 {json.dumps([TEXT, '', TEXT])}")
                 await control("run", "show")  # a second launcher gives up
+                write_tree(show.folder, {"build": "größe.zip".encode()})
+                assert "größe.zip" in (await target.exec("preflight-app status")).text
                 assert "has been running" in await control("health", "show")
                 show.only_copy().kill()
                 show.wait_for("showing 1", 2)

@@ -800,7 +800,6 @@ function Invoke-App {
             return
         }
         $Status.started = Get-Clock
-        Set-Phase 'running'
         Write-Log "starting $($settings.command)"
         $process = Start-Command $settings
         $living[$process.Id] = [Preflight.AppProcess]::new($process.Id)
