@@ -1,6 +1,7 @@
 """The playbook of docs/start/windows-kiosk.md, and the warnings about Windows tasks."""
 
 import json
+import os
 import re
 import subprocess
 from pathlib import Path
@@ -8,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.command import preflight
+from tests.support.folders import write_tree
 from tests.support.windows.targets import write_project
 
 PAGE = Path(__file__).parents[3] / "docs/start/windows-kiosk.md"
@@ -81,7 +83,11 @@ def test_fresh_machine_becomes_a_browser_kiosk(server, tmp_path):
     settings = json.loads(file.read_bytes()) | {"browser": str(machine.bin / "browser")}
     file.write_text(json.dumps(settings))
     launcher = [machine.bin / "powershell.exe", "-File", file.with_suffix(".ps1")]
-    subprocess.run(launcher, timeout=120, check=True, capture_output=True)
+    profile = tmp_path / "Preflight Browser/browser/Default"
+    write_tree(profile, {"Cache/old-page": b"", "Cookies": b""})
+    env = os.environ | {"LOCALAPPDATA": str(tmp_path)}
+    subprocess.run(launcher, env=env, timeout=120, check=True, capture_output=True)
+    assert os.listdir(profile) == ["Cookies"]
     assert log.read_text().splitlines() == ["--kiosk", URL]
 
 

@@ -44,7 +44,7 @@ while not os.path.exists(name + ".end"):
 with open(name + ".end") as file:
     code = int(file.read())
 os.remove(name + ".end")
-print("last words of", name)
+print("last words of", name, chr(0x2713), end="")
 os._exit(code)
 """
 
@@ -110,7 +110,7 @@ def test_after_the_first_hour_only_a_second_crash_is_unhealthy(app):
     app.wait_status(crashes=2)
     health = app.control("health", "show")
     assert re.search(r"crashed 2 times, last .* \(exit code 0xC0000135: a DLL is missing", health)
-    assert app.log().count("last words of show") == 3
+    assert app.log().count("last words of show ✓") == 3
 
 
 def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(app):
@@ -126,6 +126,16 @@ def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(
         1,
         "größe-1.4.zip 3f9a1c2b",
     )
+
+
+def test_script_does_not_hide_the_failure_of_its_last_program(app):
+    failing = f'{app.wine.python_exe} -c "import time; time.sleep(1); import nosuch"'
+    app.start_batch("start /b WINDOW tracker 150", failing, "pause")
+    app.wait_for("No module named 'nosuch'", None)
+    app.wait_status(phase="windowless")
+    write_tree(app.dest, {"server.ps1": failing.encode()})
+    app.start("server.ps1")
+    app.wait_status(cause="exit code 1")
 
 
 def test_splash_closed_helper_and_dialog_are_no_faults(app):

@@ -15,10 +15,15 @@ if ($programs.ContainsKey($program)) {
     $program = $programs[$program]
 }
 $name = [IO.Path]::GetFileNameWithoutExtension($program)
+$data = "$env:LOCALAPPDATA\Preflight Browser\$name"
+# A server on this machine may have a new build, which the browser's cache would hide.
+if ($settings.url -match '^(https?://)?(localhost|127[.\d]+|\[::1\])([:/?]|$)') {
+    Remove-Item -LiteralPath "$data\Default\Cache" -Recurse -Force -ErrorAction SilentlyContinue
+}
 $arguments = @(
     '--kiosk', $settings.url, '--edge-kiosk-type=fullscreen'
     # With the default profile, a browser in the background would open the page in a normal window.
-    "--user-data-dir=$env:LOCALAPPDATA\Preflight Browser\$name", '--disable-background-mode'
+    "--user-data-dir=$data", '--disable-background-mode'
     # Suppress the prompts that would cover the page.
     '--no-first-run', '--no-default-browser-check', '--noerrdialogs', '--hide-crash-restore-bubble'
     '--disable-search-engine-choice-screen', '--disable-features=Translate'

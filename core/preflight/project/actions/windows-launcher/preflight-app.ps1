@@ -182,8 +182,11 @@ namespace Preflight
         public readonly int Id, ParentId;
         public readonly long Created;
         public readonly string Name;
+        public readonly bool IsSystemTool;
         public long Area;  // of its largest window so far
-        public long LastChildCreated;
+        public AppProcess Parent, LastChild;
+        public bool IsInBackground;  // its parent has started another while it ran
+        public long Ended;
         public int ExitCode;
         public bool HasFailed;
 
@@ -208,16 +211,48 @@ namespace Preflight
             StringBuilder path = new StringBuilder(size);
             bool hasName = QueryFullProcessImageNameW(handle, 0, path, ref size);
             Name = hasName ? Path.GetFileNameWithoutExtension(path.ToString()) : "";
+            IsSystemTool = path.ToString().StartsWith(Environment.SystemDirectory, StringComparison.OrdinalIgnoreCase);
             IntPtr[] basics = new IntPtr[6];  // PROCESS_BASIC_INFORMATION
             NtQueryInformationProcess(handle, 0, basics, basics.Length * IntPtr.Size, IntPtr.Zero);
             ParentId = (int)basics[5].ToInt64();
         }
 
+        // Look for other processes than the known ones for a while, and return them, oldest first.
+        public static AppProcess[] Collect(int[] known, int looks, int milliseconds)
+        {
+            List<AppProcess> found = new List<AppProcess>();
+            for (int look = 0; look < looks; look++)
+            {
+                Thread.Sleep(milliseconds / looks);
+                foreach (int id in AppJob.GetProcessIds())
+                {
+                    if (Array.IndexOf(known, id) >= 0 || found.Exists(other => other.Id == id))
+                        continue;
+                    AppProcess process = new AppProcess(id);
+                    if (process.Name == "")  // it is still being created, or is gone
+                        process.Close();
+                    else
+                        found.Add(process);
+                }
+            }
+            found.Sort((first, second) => first.Created.CompareTo(second.Created));
+            return found.ToArray();
+        }
+
         public bool HasEnded()
         {
-            if (handle == IntPtr.Zero)
-                return Array.IndexOf(AppJob.GetProcessIds(), Id) < 0;
-            return WaitForSingleObject(handle, 0) == 0 && GetExitCodeProcess(handle, out ExitCode);
+            long unused;
+            if (Ended == 0 && WaitForSingleObject(handle, 0) == 0 && GetExitCodeProcess(handle, out ExitCode))
+                GetProcessTimes(handle, out unused, out Ended, out unused, out unused);
+            return Ended != 0;
+        }
+
+        public void Adopt(AppProcess child)
+        {
+            if (LastChild != null)
+                LastChild.IsInBackground = !LastChild.HasEnded() || LastChild.Ended > child.Created;
+            child.Parent = this;
+            LastChild = child;
         }
 
         public void Close() { CloseHandle(handle); }
@@ -288,6 +323,11 @@ namespace Preflight
             return ListVisible(IntPtr.Zero).FindAll(window => Array.IndexOf(processIds, window.ProcessId) >= 0).ToArray();
         }
 
+        public static long ScreenArea()
+        {
+            return (long)GetSystemMetrics(0) * GetSystemMetrics(1);
+        }
+
         bool Is(params string[] classes)
         {
             return Array.IndexOf(classes, className) >= 0;
@@ -345,7 +385,7 @@ namespace Preflight
             AppWindow front = new AppWindow(GetForegroundWindow());
             if (front.ProcessId == ProcessId)
                 return true;
-            long screen = (long)GetSystemMetrics(0) * GetSystemMetrics(1);
+            long screen = ScreenArea();
             bool isDesktop = front.Is("", "#32769", "progman", "workerw", "shell_traywnd");
             bool isExhibit = front.Area >= screen && (front.style & Caption) != Caption;
             if ((style & Minimized) != 0 || !isDesktop && (onlyFromDesktop || isExhibit && Area < screen))
@@ -377,6 +417,7 @@ namespace Preflight
     {
         const int MaxBytes = 2000000;
         static readonly object writing = new object();
+        public static bool IsInLine;
 
         // The app must run even without a log, so output that cannot be written is dropped.
         public static void Append(string path, byte[] data, int count)
@@ -400,6 +441,7 @@ namespace Preflight
                         }
                         log.Seek(0, SeekOrigin.End);
                         log.Write(data, 0, count);
+                        IsInLine = data[count - 1] != 10;
                     }
                 }
                 catch (IOException) { }
@@ -433,7 +475,8 @@ namespace Preflight
 
 function Write-Log([string]$Text) {
     $time = [DateTime]::Now.ToString('s').Replace('T', ' ')
-    $bytes = [Text.Encoding]::UTF8.GetBytes("$time preflight: $Text`r`n")
+    $lineEnd = if ([Preflight.AppLog]::IsInLine) { "`r`n" } else { '' }
+    $bytes = [Text.Encoding]::UTF8.GetBytes("$lineEnd$time preflight: $Text`r`n")
     [Preflight.AppLog]::Append($LogFile, $bytes, $bytes.Length)
 }
 
@@ -551,6 +594,7 @@ function Start-Command([psobject]$Settings) {
     $start.RedirectStandardOutput = $true
     $start.RedirectStandardError = $true
     $start.EnvironmentVariables['PYTHONUNBUFFERED'] = '1'  # or a crash loses the last lines
+    $start.EnvironmentVariables['PYTHONIOENCODING'] = 'utf-8'  # or printing to a pipe can fail
     if ($variables = Read-Json 'environment.json') {
         foreach ($variable in $variables.PSObject.Properties) {
             $start.EnvironmentVariables[$variable.Name] = $variable.Value
@@ -666,30 +710,31 @@ function Update-Focus([hashtable]$Focus, [object[]]$Windows) {
     }
 }
 
-# Add the job's new processes to a map by ID. Remove those that have ended, and return them.
-function Update-ProcessMap([hashtable]$Living) {
-    foreach ($process in @($Living.Values)) {
-        if ($process.HasEnded()) {
-            # Its script may have killed it on purpose, unless that is a batch file which was waiting for it.
-            $parent = $Living[$process.ParentId]
-            $wasAwaited = $parent.Name -eq 'cmd' -and $parent.LastChildCreated -eq $process.Created
-            $process.HasFailed = $process.ExitCode -and ($wasAwaited -or $process.ExitCode -notin $KillCodes)
-            $Living.Remove($process.Id)
+# Wait a moment, and add the job's new processes to a map by ID. A bad build may end within
+# milliseconds, so look often at first.
+function Add-NewProcess([hashtable]$Living) {
+    $looks = if ((Get-Clock) - $Status.started -lt $StableSeconds) { 25 } else { 1 }
+    foreach ($process in [Preflight.AppProcess]::Collect([int[]](@($Living.Keys) + $PID), $looks, 250)) {
+        if ($process.Name -match $Bystanders) {
             $process.Close()
-            $process
+            continue
         }
-    }
-    foreach ($id in [Preflight.AppJob]::GetProcessIds()) {
-        if ($id -ne $PID -and -not $Living.ContainsKey($id)) {
-            $process = [Preflight.AppProcess]::new($id)
-            if ($process.Name -match $Bystanders -or $process.HasEnded()) { $process.Close() }
-            else { $Living[$id] = $process }
-        }
-    }
-    foreach ($process in $Living.Values) {
+        $Living[$process.Id] = $process
         if ($parent = $Living[$process.ParentId]) {
-            $parent.LastChildCreated = [Math]::Max($parent.LastChildCreated, $process.Created)
+            $parent.Adopt($process)
         }
+    }
+}
+
+# Remove the processes that have ended from the map, and return them in that order.
+function Remove-EndedProcess([hashtable]$Living) {
+    foreach ($process in @($Living.Values | Where-Object { $_.HasEnded() } | Sort-Object -Property Ended)) {
+        # Its script may have killed it on purpose, unless that is a batch file which was waiting for it.
+        $wasAwaited = $process.Parent.Name -eq 'cmd' -and -not $process.IsInBackground
+        $process.HasFailed = $process.ExitCode -and ($wasAwaited -or $process.ExitCode -notin $KillCodes)
+        $Living.Remove($process.Id)
+        $process.Close()
+        $process
     }
 }
 
@@ -729,11 +774,25 @@ function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
     $true
 }
 
+# A script need not pass on the exit code of its last program. Those of tools like robocopy mean little.
+function Test-LastStepFailed([object]$Command) {
+    $Command.Name -in $Shells -and $Command.LastChild.ExitCode -and -not $Command.LastChild.IsSystemTool
+}
+
+# A batch file has come to a "pause" if it runs no program, or only helpers after its last has failed.
+function Test-BatchAtPause([hashtable]$Run) {
+    $programs = @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' })
+    if ($Run.living[$Run.command.Id].Name -eq 'cmd' -and (Test-LastStepFailed $Run.command)) {
+        $programs = @($programs | Where-Object { 2 * $_.Area -ge [Preflight.AppWindow]::ScreenArea() })
+    }
+    -not $programs.Count
+}
+
 # Take note of the processes that have ended. Return the exit code and the time once the exhibit is
 # gone for good: unless it has failed, a script has some time to open its next window.
 function Find-End([hashtable]$Run) {
     $now = Get-Clock
-    foreach ($process in @(Update-ProcessMap $Run.living)) {
+    foreach ($process in @(Remove-EndedProcess $Run.living)) {
         $isCommand = $process -eq $Run.command
         if ($isCommand -or $process.Area -or -not $Run.living.Count) {
             Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)".TrimStart()
@@ -747,9 +806,11 @@ function Find-End([hashtable]$Run) {
             $Run.exhibitEnd = $Run.lastEnd
         }
     }
-    # A batch file that runs no program has come to a "pause".
-    $Run.isDown = $Run.exhibitEnd -or -not @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' }).Count
+    $Run.isDown = $Run.exhibitEnd -or (Test-BatchAtPause $Run)
     $end = if ($Run.exhibitEnd) { $Run.exhibitEnd } else { $Run.lastEnd }
+    if (-not $end.code -and -not $Run.exhibitEnd -and (Test-LastStepFailed $Run.command)) {
+        $end = @{ code = $Run.command.LastChild.ExitCode; time = $end.time }
+    }
     if ((-not $Run.living.Count -and -not (Find-AppProcess)) -or ($Run.exhibitEnd -and (Test-File 'log/paused'))) {
         return $end
     }
@@ -765,6 +826,7 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
     $focus = @{}
     $probeDue = 0
     while (-not (Test-NewRequest)) {
+        Add-NewProcess $Living
         if ($end = Find-End $run) {
             return $end
         }
@@ -785,7 +847,6 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
         if ($box = Find-ErrorBox $windows) { Write-ErrorBox $box }
         elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
         else { Set-Phase 'windowless' }
-        Start-Sleep -Milliseconds 250
     }
 }
 
