@@ -167,3 +167,13 @@ def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_p
     (tmp_path / "rules.json").write_text(json.dumps(kept | removed))
     shutil.copy(ACTION / "../windows-app/firewall.ps1", tmp_path)
     assert json.loads(pwsh(FIREWALL)) == [True, False, ["False"] * 3, kept]
+
+
+def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
+    shutil.copy(ACTION / "../windows-app/other-copies.ps1", tmp_path)
+    add_app(tmp_path / "Preflight Apps/old")
+    inputs = "$env:ProgramFiles, $env:FOLDER = $PWD, $PSHOME"
+    (line,) = pwsh(
+        f"{inputs}; 'new', 'old' | % {{ $env:APP = $_; ./other-copies.ps1 }}"
+    ).splitlines()
+    assert line.endswith("pwsh already runs: close it and remove its autostart, or new runs twice")

@@ -50,12 +50,16 @@ os._exit(code)
 
 
 class Exhibit(WineApp):
-    def start(self, command, *args, age_s=None, **settings):
-        """Deploy by the launcher's files, which saves the seconds of starting a PowerShell."""
+    def close(self):
+        """Ask through the launcher's files, which saves the seconds of starting a PowerShell."""
         request = str(uuid.uuid4())
         write_tree(self.folder, {"held": b"", "new": request.encode()})
         (self.folder / "new").replace(self.folder / "request")
         self.wait_status(request=request)
+        return request
+
+    def start(self, command, *args, age_s=None, **settings):
+        request = self.close()
         settings |= {"folder": "C:/Show", "command": command, "args": args}
         files = {"settings.json": json.dumps(settings).encode(), "log/show.log": b""}
         if age_s:
@@ -93,7 +97,7 @@ class Exhibit(WineApp):
 def app(tmp_path_factory):
     prefix = tmp_path_factory.mktemp("launcher") / "prefix"
     with x_server(":94", "640x480"), wine_prefix(prefix, DISPLAY=":94") as wine:
-        app = Exhibit(wine, {}, Healthy=0, Close=0, Server=1, Probe=1)
+        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1)
         write_tree(app.dest, {"window.py": WINDOW})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
@@ -136,6 +140,15 @@ def test_script_does_not_hide_the_failure_of_its_last_program(app):
     write_tree(app.dest, {"server.ps1": failing.encode()})
     app.start("server.ps1")
     app.wait_status(cause="exit code 1")
+
+
+def test_server_without_a_window_gets_to_save(app):
+    server = b"import time\ntry: print('serving'); time.sleep(900)\nfinally: open('saved', 'w')"
+    write_tree(app.dest, {"server.py": server})
+    app.start_batch(f"{app.wine.python_exe} server.py")
+    app.wait_for("serving")
+    app.close()
+    assert (app.dest / "saved").exists()
 
 
 def test_splash_closed_helper_and_dialog_are_no_faults(app):

@@ -69,6 +69,14 @@ tasks:
       args: [change]
       env: {FOLDER: "{{ folder or 'C:/Apps/' ~ name }}", COMMAND: "{{ command }}"}
 
+  - name: Look for a copy that was started by hand
+    when: [*installs, settings.changed]
+    read_only: true
+    ignore_errors: true
+    powershell:
+      file: other-copies.ps1
+      env: {APP: "{{ name }}", FOLDER: "{{ folder or 'C:/Apps/' ~ name }}"}
+
   - name: Stop
     when: state == 'stopped'
     powershell: &control

@@ -26,6 +26,7 @@ $ErrorActionPreference = 'Stop'
 $Verb, $Name = [string]$args[0], [string]$args[1]
 
 $CloseSeconds = 5       # from the request to close to the kill
+$InterruptSeconds = 30  # for the PowerShell that sends Ctrl+C
 $HealthySeconds = 15    # before this age, an app is starting, and even exit code 0 is a crash
 $StableSeconds = 60     # the crash of a shorter run doubles the delay
 $HourSeconds = 3600
@@ -397,6 +398,38 @@ namespace Preflight
         }
     }
 
+    public class AppConsole
+    {
+        [DllImport("kernel32.dll")] static extern bool FreeConsole();
+        [DllImport("kernel32.dll")] static extern bool AttachConsole(int id);
+        [DllImport("kernel32.dll")] static extern int GetConsoleProcessList([Out] int[] ids, int count);
+        [DllImport("kernel32.dll")] static extern bool SetConsoleCtrlHandler(IntPtr handler, bool ignore);
+        [DllImport("kernel32.dll")] static extern bool GenerateConsoleCtrlEvent(int signal, int group);
+
+        // A program inherits whether it ignores Ctrl+C.
+        public static void AllowInterrupts() { SetConsoleCtrlHandler(IntPtr.Zero, false); }
+
+        // Press Ctrl+C once in each console of these processes. The caller loses its own console.
+        public static void Interrupt(int[] ids)
+        {
+            List<int> reached = new List<int>();
+            foreach (int id in ids)
+            {
+                if (reached.Contains(id))
+                    continue;
+                FreeConsole();
+                if (!AttachConsole(id))
+                    continue;
+                int[] attached = new int[1024];
+                GetConsoleProcessList(attached, attached.Length);
+                reached.AddRange(attached);
+                SetConsoleCtrlHandler(IntPtr.Zero, true);
+                GenerateConsoleCtrlEvent(0, 0);
+                Thread.Sleep(100);
+            }
+        }
+    }
+
     public class FileType
     {
         const int IgnoreUnknown = 0x400, Executable = 2;
@@ -520,14 +553,39 @@ function Find-AppProcess {
     }
 }
 
-# Ask the windows to close, and kill what is left. Any process may end by itself meanwhile.
+# After Ctrl+C, a batch file waits for an answer, so it does not count.
+function Find-AppProgram {
+    Find-AppProcess | Where-Object { $_.Name -ne 'cmd' }
+}
+
+function Wait-Closed([scriptblock]$Remaining) {
+    $waited = [Diagnostics.Stopwatch]::StartNew()
+    while ((& $Remaining) -and $waited.Elapsed.TotalSeconds -lt $CloseSeconds) {
+        Start-Sleep -Milliseconds 100
+    }
+}
+
+# The sender of Ctrl+C has to leave its console, which would end the launcher's scheduled task.
+function Send-Interrupt([int[]]$Ids) {
+    $line = "-NoProfile -NonInteractive -ExecutionPolicy Bypass -File `"$PSCommandPath`" interrupt $Name $Ids"
+    $start = [Diagnostics.ProcessStartInfo]::new((Get-Process -Id $PID).Path, $line)
+    $start.UseShellExecute = $false
+    $start.CreateNoWindow = $true
+    try { $null = [Diagnostics.Process]::Start($start).WaitForExit(1000 * $InterruptSeconds) }
+    catch { Write-Log "cannot send Ctrl+C: $_" }
+}
+
+# Ask the windows to close, then press Ctrl+C, and kill what is left. Any process may end by itself meanwhile.
 function Stop-AppProcess {
     $asked = foreach ($process in Get-AppProcess) {
-        try { if ($process.CloseMainWindow()) { $process } } catch { continue }
+        try { if ($process.CloseMainWindow()) { $process.Id } } catch { continue }
     }
-    $waited = [Diagnostics.Stopwatch]::StartNew()
-    while ($asked -and (Find-AppProcess) -and $waited.Elapsed.TotalSeconds -lt $CloseSeconds) {
-        Start-Sleep -Milliseconds 100
+    if ($asked) {
+        Wait-Closed { Find-AppProcess }
+    }
+    if ($others = Find-AppProgram | Where-Object { $_.Id -notin $asked }) {
+        Send-Interrupt $others.Id
+        Wait-Closed { Find-AppProgram }
     }
     while ($left = Get-AppProcess) {
         foreach ($process in $left) {
@@ -950,6 +1008,7 @@ function Invoke-Launcher {
     }
     Import-NativeCode
     [Preflight.AppJob]::Enter()
+    [Preflight.AppConsole]::AllowInterrupts()
     while (Test-File 'settings.json') {
         Invoke-Request
     }
@@ -1437,6 +1496,7 @@ try {
         'hold' { Start-Swap }
         'release' { Complete-Swap $false }
         'renew' { Complete-Swap $true }
+        'interrupt' { Import-NativeCode; [Preflight.AppConsole]::Interrupt([int[]]$args[2..$args.Count]); [Environment]::Exit(0) }
         'run' { try { Invoke-Launcher } catch { Write-Failure "$_"; throw } }
         default { throw $usage }
     }

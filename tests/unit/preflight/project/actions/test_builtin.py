@@ -106,7 +106,7 @@ def test_check_and_apply_share_a_script_file(name: str) -> None:
     for task in read(name)["tasks"]:
         params = task.get("powershell", {"file": "action.yml", "check_file": "action.yml"})
         assert not {"script", "check_script"} & set(params)
-        assert params["file"] == params["check_file"]
+        assert params.get("check_file") == (None if task.get("read_only") else params["file"])
         assert find_action(f"preflight/{name}", Path()).with_name(params["file"]).is_file()
 
 
