@@ -75,10 +75,12 @@ def _is_sound(status: TargetStatus) -> bool:
 
 def _print_text(targets: list[TargetStatus], now: float) -> None:
     limit = _MAX_REASONS if len(targets) > 1 else None
-    rows = [
-        [status.host.name, state_of(status).word, fleet.reason_for(status, now, limit)]
-        for status in targets
-    ]
+    rows: list[list[str]] = []
+    for status in targets:
+        reasons = fleet.reasons_for(status, now, limit)
+        first, *more = reasons if reasons and sys.stdout.isatty() else ["; ".join(reasons)]
+        rows.append([status.host.name, state_of(status).word, first])
+        rows += [["", "", reason] for reason in more]
     print_table(["target", "state", "reason"], rows, wrap=True)
     sys.stdout.flush()  # so that the totals come last where both streams are captured
     print_error(", ".join(text_of(total.parts) for total in fleet.totals(targets)))

@@ -123,20 +123,28 @@ def groups_of(status: TargetStatus) -> str:
 
 
 def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> str:
+    """Return :func:`reasons_for` as one line."""
+    return "; ".join(reasons_for(status, now, limit))
+
+
+def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> list[str]:
     """Explain a target's state, and then add whatever else keeps it from being up to date."""
-    state = state_of(status)
+    state, rollouts = state_of(status), (status.assessment or Assessment()).in_rollout
     if status.active_run_waits is not None and state is State.PAUSED:
-        return f"the rollout {describe_wait(status.active_run_waits)}"
+        return [f"the rollout {describe_wait(status.active_run_waits)}"]
     if state is State.RUNNING:
         result = status.last_result
-        is_known = result is not None and result.run_id == status.active_run
-        return plain(f"{result.mode} of {result.playbook}") if result and is_known else ""
+        if result is None or result.run_id != status.active_run:
+            return []
+        doing = result.mode if rollouts.get(result.playbook, True) else "waits for its wave"
+        return [plain(f"{doing} of {result.playbook}")]
     if state is State.LOADING:
-        return ""
+        return []
     reasons = [
         *_contact_reasons(status, now),
         *(health.reason for health in status.verdicts if health.verdict == "unhealthy"),
         *(_failure_reasons(status, now) if state is State.FAILED else ()),
+        *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *_pending_reasons(status),
         *(
             f"health unknown: {health.reason}"
@@ -159,8 +167,8 @@ def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> st
         reasons.append(f"ignored: {describe(first, now)}{more}")
     reasons = [*dict.fromkeys(one_line(reason) for reason in reasons if reason)]
     if limit is not None and len(reasons) > limit:
-        reasons[limit:] = [f"and {len(reasons) - limit} more"]
-    return "; ".join(filter(None, [*reasons, _doubtful_age(status, state, now)]))
+        reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]
+    return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
 
 
 def _is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
@@ -242,7 +250,9 @@ def _pending_reasons(status: TargetStatus) -> Iterator[str]:
     if status.history.restart_cause:
         yield _CAUSES[Cause.RESTART]
     if names:
-        yield f"{pluralize(len(names), 'change')}: {join_truncated(names, _MAX_NAMED_TASKS)}"
+        is_clear = state_of(status) is not State.FAILED  # an error may count the changes made
+        title = pluralize(len(names), "change") if is_clear else "still to do"
+        yield f"{title}: {join_truncated(names, _MAX_NAMED_TASKS)}"
 
 
 def describe(uncertainty: Uncertainty, now: float) -> str:

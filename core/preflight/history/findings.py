@@ -75,6 +75,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     ``superseded_health`` lists the playbooks whose checks have all passed elsewhere since.
     ``awaited`` lists those whose rollout had a change for the target, but stopped before its wave;
     which tasks differ is not known. ``ignored`` has the failures that ``ignore_errors`` let pass.
+    ``in_rollout`` has, for each rollout in progress, whether its change has reached the target.
     """
 
     playbooks: dict[str, str] = {}
@@ -84,6 +85,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     was_left_out: bool = False
     superseded_health: list[str] = []
     awaited: list[str] = []
+    in_rollout: dict[str, bool] = {}
     ignored: list[Uncertainty] = []
 
     @property

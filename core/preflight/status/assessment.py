@@ -337,6 +337,7 @@ class _Assessor:
         self._new_health_checks: dict[str, str] = {}
         self._was_left_out = False
         self._awaited: list[str] = []
+        self._in_rollout: dict[str, bool] = {}
         self._ignored: dict[object, Uncertainty] = {}
 
     def result(self) -> Assessment:
@@ -346,6 +347,7 @@ class _Assessor:
             uncertainties=sorted(self._uncertainties.values(), key=lambda each: _RANKS[each.cause]),
             new_health_checks=self._new_health_checks,
             was_left_out=self._was_left_out,
+            in_rollout=self._in_rollout,
             awaited=self._awaited,
             ignored=list(self._ignored.values()),
         )
@@ -389,6 +391,9 @@ class _Assessor:
             self._was_left_out |= is_older
             if attempt.is_in_wave and (is_older or oldest is None):
                 self._awaited.append(playbook.name)
+        if attempt is not None and attempt.is_in_wave and attempt.run_id in self._live:
+            run_ids = (entry.run_id for entry in self._ledger.evidence.values())
+            self._in_rollout[playbook.name] = attempt.run_id in run_ids
         if attempt is not None and attempt.status == "refused":
             refusal = replace(_because(Cause.REFUSED, attempt), playbook=playbook.name)
             self.add(replace(refusal, detail=_REFUSALS.get(attempt.reason, "cannot run here")))

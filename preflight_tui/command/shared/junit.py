@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import deque
 from collections.abc import Sequence
 from typing import TextIO
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
@@ -22,6 +23,7 @@ from preflight.events import (
     TargetStarted,
     TargetUnreachableEvent,
     TaskFinished,
+    TaskOutput,
     status_word,
 )
 from preflight.events.bus import Sink
@@ -30,10 +32,35 @@ from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import is_conditional
 from preflight_tui.views.outlook import DELETES_UNLISTED, is_waiting
 from preflight_tui.views.own_scripts import OwnScripts
+from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain, plain_lines, plain_output
 from preflight_tui.views.warnings import Warnings
 
+_ITEM_TAIL_LINES = 20
 _NOT_IN_XML = re.compile("[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+
+
+class _FailedItems:
+    """Keeps the errors and last output of failed items. A loop's own tail is of its last item."""
+
+    def __init__(self) -> None:
+        self._tails: dict[tuple[str, str, str], deque[str]] = {}  # by target, task and item
+        self._lines: dict[tuple[str, str], list[str]] = {}
+
+    def add(self, event: TaskOutput | ItemFinished) -> None:
+        task = event.target, event.task
+        if isinstance(event, ItemFinished):
+            output = self._tails.pop((*task, str(event.index)), ())
+            if event.status in ("failed", "cancelled") and (event.error or output):
+                heading = f"item {event.label or event.index}: {event.error or event.status}"
+                self._lines.setdefault(task, []).extend([*plain_lines(heading), *output])
+        elif event.item:
+            tail = self._tails.setdefault((*task, event.item), deque(maxlen=_ITEM_TAIL_LINES))
+            tail.extend(line.text for line in event.lines)
+
+    def complete(self, event: TaskFinished) -> TaskFinished:
+        lines = self._lines.pop((event.target, event.task), event.output_tail)
+        return replace(event, output_tail=lines)
 
 
 def junit_sink(out: TextIO) -> Sink:
@@ -43,7 +70,7 @@ def junit_sink(out: TextIO) -> Sink:
     names = TaskNames()
     warnings = Warnings()
     scripts = OwnScripts()
-    failed_items: dict[tuple[str, str], list[str]] = {}  # by target and task
+    loops = _FailedItems()
     dry_run = False
 
     def suite(target: str) -> Element:
@@ -77,12 +104,10 @@ def junit_sink(out: TextIO) -> Sink:
                     _add_problem(
                         add_case(event, problem.task), "error", problem.reason, problem.message
                     )
-            case ItemFinished(status="failed" | "ignored") if not is_waiting(event):
-                line = f"item {event.label or event.index}: {event.error}"
-                failed_items.setdefault((event.target, event.task), []).append(line)
+            case TaskOutput() | ItemFinished():
+                loops.add(event)
             case TaskFinished():
-                if len(items := failed_items.pop((event.target, event.task), [])) > 1:
-                    event = replace(event, error="\n".join([event.error, *items]))
+                event = loops.complete(event)
                 _add_result(add_case(event, names.of(event, event.name)), event, dry_run)
             case HealthChecked() if event.phase != "before" and event.verdict is not None:
                 case = add_case(event, "health")
@@ -159,6 +184,8 @@ def _add_result(case: Element, event: TaskFinished, dry_run: bool) -> None:
         later += f"; {DELETES_UNLISTED}"
     if event.status in ("failed", "cancelled"):
         message = "\n".join([event.error or event.message, *map(plain_output, event.output_tail)])
+        if event.reason == Reason.TIMEOUT and not event.error:
+            message = f"{explain(event.reason)}: {message}"
         _add_problem(case, "failure", event.reason or event.status, message)
     elif event.reason == Reason.NOT_AS_REVIEWED:  # an earlier release skipped such a task
         _add_problem(case, "error", event.reason, event.message)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import is_sensitive_name
 from preflight.secrets.prompts import question_for
 from preflight_tui.command.shared.printing import print_warning
@@ -50,7 +51,10 @@ def _name_or_file(argument: str) -> str:
 
 
 def warn_about_plain_secrets(overrides: list[str]) -> None:
-    """Warn about each ``-e`` whose name suggests a secret, since a run stores it for a retry."""
+    """Warn about each ``-e`` that looks like a secret. It is not masked, and a retry needs it."""
     for name, _, value in (override.partition("=") for override in overrides):
-        if value and not value.startswith("secret:") and is_sensitive_name(name.split(".")[-1]):
-            print_warning(f"-e {name} is stored with the run in plain text: use --secret-var")
+        looks_secret = is_sensitive_name(name.split(".")[-1]) or has_credential(value)
+        if value and looks_secret and not value.startswith("secret:"):
+            print_warning(
+                f"-e {name} may be printed, and is stored in plain text: use --secret-var"
+            )

@@ -79,12 +79,14 @@ def test_junit_has_unique_names_and_reports_unstarted_targets(preflight, tmp_pat
 
 
 def test_junit_names_every_failed_item(preflight, tmp_path):
-    task = "{for_each: [one, two], assert: {that: 'false'}}"
+    task = "{for_each: [one, two, ok], shell: {script: 'echo out {{item}}; [ {{item}} = ok ]'}}"
     (tmp_path / "site.yml").write_text(f"tasks: [{task}]\n")
     root = ET.fromstring(preflight("apply", "site.yml", "--output", "junit").out)
     text = next(root.iter("failure")).text
     assert "item one: " in text
     assert "item two: " in text
+    assert "\nout one\n" in text
+    assert "out ok" not in text
 
 
 def test_junit_reports_configuration_errors(preflight, tmp_path):

@@ -21,3 +21,6 @@ def test_runs_and_facts_on_a_terminal(tmp_path, monkeypatch, capsys):
     (run,) = rows("runs")
     assert run.endswith("  1 ok, 1 failed; made changes")
     assert [row.split()[0] for row in rows("facts")] == ["a", "b"]
+    _, failed, second_reason = rows("status")
+    assert failed.split()[:2] == ["b", "failed"]
+    assert second_reason.strip() == "still to do: shell"

@@ -232,7 +232,7 @@ async def test_an_ignored_failure_is_named_and_leaves_nothing_pending(site):
     assert await site.verdict() == IN_ORDER
 
 
-async def test_the_machines_that_wait_behind_a_halt_are_pending(site):
+async def test_the_machines_that_wait_behind_a_halt_are_pending(site, monkeypatch):
     site.targets("first", "second", "done")
     make = sh("test ! -e broken && touch {{ target.name }}", creates="{{ target.name }}")
     site.playbook(make, rollout={"waves": [1, "rest"]})
@@ -247,6 +247,11 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site):
     (site.folder / "broken").unlink()
     await site.apply()
     assert await site.verdict("second") == IN_ORDER
+    site.rewrite_record(lambda text: text[: text.index('"state":"passed"')])
+    for module in ("assessment", "targets"):
+        monkeypatch.setattr(f"preflight.status.{module}.is_listening", lambda _: True)
+    assert reason_for(await site.status("first"), 0) == "got site.yml, whose rollout goes on"
+    assert reason_for(await site.status("second"), 0) == "waits for its wave of site.yml"
 
 
 async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monkeypatch):
@@ -307,7 +312,7 @@ async def test_a_failure_is_named_and_outlasts_other_playbooks(site):
     site.other({"name": "Newer", **sh("false")})
     await site.apply("other.yml")
     reason = reason_for(await site.status(), 0, limit=1)
-    assert reason.startswith("Newer: sh ended with exit code 1 (other.yml, just now); and ")
+    assert reason.startswith("Newer: sh ended with exit code 1 (other.yml, just now); 2 more")
 
 
 @pytest.mark.parametrize(

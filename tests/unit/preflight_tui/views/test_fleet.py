@@ -42,7 +42,7 @@ CASES = [
     ({"assessment": DRIFT}, "pending", "1 change: Page"),
     ({"history": FULL}, "in_order", ""),
     ({"history": FULL, "assessment": None}, "failed", "disk full"),
-    ({"history": FULL, "assessment": DRIFT}, "failed", "disk full; 1 change: Page"),
+    ({"history": FULL, "assessment": DRIFT}, "failed", "disk full; still to do: Page"),
     ({"history": DARK}, "unhealthy", "dark"),
     ({"history": DARK, "active_run": "2"}, "unhealthy", "dark"),
     ({"sighting": replace(UP, reachable=False)}, "offline", "last seen 2 hours ago"),
