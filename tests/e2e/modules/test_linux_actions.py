@@ -458,7 +458,7 @@ def test_git_sync(kiosk: Kiosk) -> None:
     assert (dest / "page").read_text() == "two"
     (dest / "page").write_text("three")
     (dest / "more").touch()
-    assert "has local changes" in kiosk.check("linux-git-sync", inputs)
+    assert "; deletes 1 untracked: more" in kiosk.check("linux-git-sync", inputs)
     kiosk.preflight("apply", 0)
     assert sorted(path.name for path in dest.iterdir()) == [".git", "page"]
     kiosk.write("linux-git-sync", {**inputs, "ref": first})

@@ -165,7 +165,7 @@ class RemoteShell:
                     await lease.wait_until_expired()
                 status = await self._describe_interrupted(op)
             message = f"the connection was lost while the task ran: {status}"
-            raise CommandLostError(f"{message}, and it is not run again", op)
+            raise CommandLostError(f"{message}. Only a retry or an apply runs it again", op)
         if operation.killed_children and on_children_killed is not None:
             on_children_killed()
         return operation.code

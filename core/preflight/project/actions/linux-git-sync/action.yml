@@ -51,14 +51,24 @@ tasks:
           }
 
           differs() { echo "$SYNC_DEST: $1"; exit 1; }
+          # Set $untracked to the count and the first names of what "clean" deletes, or to nothing.
+          find_untracked() {
+            untracked=
+            [ "$SYNC_CLEAN" != false ] || return 0
+            untracked=$(export LC_ALL=C; repo -c core.quotePath=false clean -nd) || exit 2
+            untracked=$(printf '%s\n' "$untracked" | awk '
+              sub(/^Would remove /, "") && ++n <= 5 { names = names (n > 1 ? ", " : "") $0 }
+              END { if (n) print n " untracked: " names (n > 5 ? " and others" : "") }')
+          }
           check() {
             [ -e "$git_dir" ] || differs "would be cloned"
             [ ! -e "$journal" ] || differs "an interrupted sync would be completed"
             changed=$(repo status --porcelain --untracked-files=no) || differs "the repository is damaged"
             head=$(head_commit)
             [ "$SYNC_RESET" != false ] || changed=
-            [ "$SYNC_CLEAN" = false ] || changed=$changed$(repo clean -nd) || exit 2
-            [ -z "$changed" ] || differs "has local changes, which would be discarded for commit $(printf %.12s "$wanted")"
+            find_untracked
+            [ -z "$changed$untracked" ] ||
+              differs "has local changes, which would be discarded for commit $(printf %.12s "$wanted")${untracked:+; deletes $untracked}"
             [ "$head" = "$wanted" ] || differs "${head:-nothing} → $wanted"
           }
 
@@ -146,6 +156,8 @@ tasks:
             fi
             repo diff-tree -r -z --name-only "$base" "$wanted" | write_journal "$wanted" || exit 2
             repo checkout --quiet $force --detach "$wanted" || exit 2
+            find_untracked
+            note=$note${untracked:+; deleted $untracked}
             [ "$SYNC_CLEAN" = false ] || repo clean --quiet -fd || exit 2
             flush && rm -- "$journal" && flush || exit 2
           }
