@@ -15,7 +15,7 @@ tasks:
       username: kiosk
       build: builds/crystal # or an archive, an AppImage or a jar
       command: start.sh
-      args: [1920x1080]
+      args: [800x600]
       keep: [/settings.conf]
 
   - name: Restart the exhibit

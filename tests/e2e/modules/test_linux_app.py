@@ -254,6 +254,11 @@ def test_helper_does_not_hide_a_crash(exhibit):
     code, output = exhibit.control("health", "show")
     assert (code, "show has no window" in output) == (1, True), output
 
+    exhibit.shorten(STABLE_S=6, PATIENCE_S=120)
+    exhibit.control("restart", "show")
+    wait_until(lambda: exhibit.log().count("still running") == 4, exhibit.log)
+    assert exhibit.status()["crashes"] == 1
+
 
 def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     start = b'sleep 600 & echo "helper $!" >>~/starts; echo no licence >&2; exit 7'
@@ -385,6 +390,7 @@ def test_failures_leave_the_app_running(exhibit):
         output = exhibit.deploy(code=1, build=missing)
         assert f"cannot read src '{missing}'" in output
         assert "project/actions" not in output
+    assert "strat is neither in" in exhibit.deploy(verb="check", command="strat")
     assert "strat is neither in" in exhibit.deploy(code=1, command="strat")
     exhibit.has_run("1")
     exhibit.build("2")

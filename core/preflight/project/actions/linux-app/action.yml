@@ -85,6 +85,7 @@ tasks:
     when:
       - *installs
       - &source_folder "{{ '' if build is search('(?i)[.](zip|tar|tgz|tbz2|txz|gz|bz2|xz)$') else build }}"
+    register: copied
     sync: &build
       src: *source_folder
       dest: "{{ folder or '/opt/' ~ name }}"
@@ -99,6 +100,7 @@ tasks:
     when:
       - *installs
       - &source_archive "{{ build if build is search('(?i)[.](zip|tar|tgz|tbz2|txz|gz|bz2|xz)$') else '' }}"
+    register: unpacked
     archive:
       <<: *build
       src: *source_archive
@@ -118,6 +120,27 @@ tasks:
         - |
           [ "$DUE" = false ] && /usr/local/bin/preflight-app is-started "$NAME" && exit
           echo "$NAME is to be started"
+          exit 1
+
+  # This warns in a check of what fails "Start" in an apply. A new build may still bring the command.
+  - name: Look for the command
+    when: *installs
+    read_only: true
+    ignore_errors: true
+    shell:
+      cmd: sh
+      env:
+        NAME: "{{ name }}"
+        PROGRAM: "{{ command }}"
+        FOLDER: "{{ folder or '/opt/' ~ name }}"
+        NEW_BUILD: "{{ copied.changed or unpacked.changed }}"
+      args:
+        - -c
+        - |
+          [ "$NEW_BUILD" = false ] && [ -e "/etc/preflight/apps/$NAME/settings" ] || exit 0
+          PATH=$PATH:/snap/bin:/usr/games
+          [ -f "$FOLDER/$PROGRAM" ] || [ -f "$(command -v "$PROGRAM")" ] && exit
+          echo "$PROGRAM is neither in $FOLDER nor in the PATH: check command" >&2
           exit 1
 
   # Before the first apply, a check finds no launcher to ask.

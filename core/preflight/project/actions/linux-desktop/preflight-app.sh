@@ -269,6 +269,11 @@ watch_command() {
     elif [ -n "$code" ] && ! has_processes; then
       log "its last process has ended"
       return
+    elif [ -z "$closed" ] && [ $crashes = 0 ] && [ $((now - started)) -ge $STABLE_S ]; then
+      # Only once, since what is left may be a server that has gone into the background.
+      cause="it opened no window"
+      log "$cause"
+      return
     elif [ -z "$closed" ]; then
       report windowless
     elif [ $((now - closed)) -lt $WINDOW_S ]; then
