@@ -8,7 +8,9 @@ joins the steps of a built-in action.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import reduce
 from hashlib import sha256
+from itertools import zip_longest
 
 import msgspec
 
@@ -109,6 +111,9 @@ class Differences:
     def __init__(self, *, all_diffs: bool = True) -> None:
         self._all_diffs = all_diffs
         self.is_apply = False
+        self._is_retry = False
+        self._places: dict[str, int] = {}  # of tasks in a retry
+        self._commands: dict[tuple[str, str], str] = {}
         self._labels: dict[tuple[str, str], list[str]] = {}
         self._first_variants: dict[tuple[str, bool, bool, bool], Difference] = {}
         self._planned: dict[str, str] = {}  # names of tasks
@@ -133,14 +138,20 @@ class Differences:
             self.health_checks.update(dict.fromkeys(event.health_of_apply))
         if isinstance(event, RunStarted):
             self.is_apply = event.mode == "apply"
+            self._is_retry = bool(event.retry_of)
         elif isinstance(event, TargetStarted):
             self._actions.update((action.key, action) for action in event.actions)
             self._planned.update((task.key, task.name) for task in event.tasks)
+            if self._is_retry:  # targets resume at different tasks, so count from the end
+                for place, task in enumerate(event.tasks, -len(event.tasks)):
+                    self._places[task.key] = min(place, self._places.get(task.key, 0))
         elif isinstance(event, ItemFinished) and event.status == "changed":
             self._items.setdefault((event.target, event.task), []).extend(event.changes)
             if not event.changes:
                 label = event.label or f"item at index {event.index}"
                 self._labels.setdefault((event.target, event.task), []).append(label)
+                if event.message.startswith(("would run ", "ran ")):
+                    self._commands.setdefault((event.target, event.task), event.message)
         elif isinstance(event, ItemFinished) and event.error and not is_waiting(event):
             self._errors.setdefault((event.target, event.task), []).append(event.error)
         elif isinstance(event, TargetUnreachableEvent):
@@ -166,7 +177,11 @@ class Differences:
         if self._sorted is None:
             self._sorted = sorted(
                 self._groups.values(),
-                key=lambda group: (group.is_conditional, group.index, _rank(group)),
+                key=lambda group: (
+                    group.is_conditional,
+                    self._places.get(group.task, group.index),
+                    _rank(group),
+                ),
             )
         return self._sorted
 
@@ -180,7 +195,8 @@ class Differences:
         """Arrange groups by the task that their user wrote."""
         tasks: dict[str, UserTask] = {}
         for variants in by_task(groups):
-            key, name = self.user_task(variants[0].task, variants[0].own_name)
+            own_name = reduce(_shared_name, (group.own_name for group in variants))
+            key, name = self.user_task(variants[0].task, own_name)
             tasks.setdefault(key, UserTask(key, name)).steps.append(variants)
         return list(tasks.values())
 
@@ -256,6 +272,9 @@ class Differences:
         item_changes = self._items.pop((event.target, event.task), [])
         changes = item_changes or event.changes
         labels = self._labels.pop((event.target, event.task), [])
+        command = self._commands.pop((event.target, event.task), "")
+        if command and not item_changes and (self.is_apply or not event.error):
+            event = msgspec.structs.replace(event, message=command)  # says more than "2 changed"
         if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
             done = msgspec.structs.replace(event, status="changed", error="")
             self._add(done, item_changes, [], labels)  # the loop's other items
@@ -304,6 +323,7 @@ class Differences:
                 is_conditional=is_conditional(event),
             )
             self._names.setdefault(event.task, group.name)
+        group.own_name = _shared_name(group.own_name, event.name)
         group.targets[event.target] = event.difference
         self._sorted = None
         if not self._all_diffs:
@@ -325,6 +345,12 @@ def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
     for group in groups:
         tasks.setdefault(group.task, []).append(group)
     return [sorted(variants, key=_rank) for variants in tasks.values()]
+
+
+def _shared_name(one: str, other: str) -> str:
+    """Leave out the words of a templated name that differ by target, unless all do."""
+    words = [a if a == b else "…" for a, b in zip_longest(one.split(" "), other.split(" "))]
+    return one if set(words) == {"…"} else " ".join(words)
 
 
 def _rank(group: Difference) -> tuple[int, str]:

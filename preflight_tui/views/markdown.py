@@ -87,7 +87,7 @@ def markdown(
 def _sections(
     differences: Differences, warnings: Sequence[RunWarning], limits: _Limits
 ) -> list[str]:
-    label = "failed" if differences.is_apply else "not checked"
+    label = "not completed" if differences.is_apply else "not checked"
     failures = [
         f"\n**{label}** on {limits.targets(names)}: {escape(limits.line(one_line(reason)))}\n"
         for reason, names in differences.failed_checks.items()
@@ -157,8 +157,12 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
         if NOT_CHECKED_YET in group.message:
             yield f"waits: {escape(one_line(group.message))}\n"
     elif group.has_no_diff and not (group.outlook.details or group.errors):
-        label = "waits" if NOT_CHECKED_YET in group.message else "no preview available"
-        yield f"{label}: {escape(one_line(group.message))}"
+        if group.items:
+            yield f"for {limits.targets(group.items)}:\n"
+        if NOT_CHECKED_YET in group.message:
+            yield f"waits: {escape(one_line(group.message))}"
+        elif group.message:
+            yield limits.block([one_line(group.message)])
     for error in group.errors[: limits.lines]:
         yield f"**error**, ignored: {escape(one_line(error))}\n"
     if details := detail_lines(group.outlook):

@@ -71,7 +71,10 @@ def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
 
     for marker in site.glob("*.full"):
         marker.unlink()
-    assert "2 machines changed, 1 offline" in preflight(site, *suggested(apply)).out
+    write_inventory(site, [*KIOSKS, "basement"])
+    retry = preflight(site, *suggested(apply)).out
+    assert "3 machines changed." in retry
+    assert re.findall(r"^[+~] (\w+)", retry, re.M) == re.findall(r"^[+~] (\w+)", check.out, re.M)
     write_inventory(site, KIOSKS)
     assert on_terminal(site, "apply", "site.yml").out == "Nothing to do: 8 machines up to date.\n"
 
@@ -120,14 +123,19 @@ def test_keys_and_resizes_leave_no_debris(site):
 
 
 def test_a_half_failed_loop_has_its_changes_in_text_and_markdown(site):
-    task = '{name: Mark, for_each: [a, b, c], shell: {script: "test {{ item }} != {{ bad }}"}}'
+    script = "seq {{ item }}; test {{ item }} != {{ bad }}"
+    task = {"name": "Mark", "for_each": [2, 3, 9], "shell": {"script": script}}
     (site / "loop.yml").write_text(f"tasks: [{task}]")
-    outcome = preflight(site, "apply", "loop.yml", "-t", "cafe", "-e", "bad=b", "-e", "pin=4711")
-    assert "~ Mark  on cafe\n    for a, c\n\n! Mark failed on cafe\n    b: " in outcome.out
-    assert suggested(outcome)[2:] == ["-e", "bad=b"]
+    outcome = preflight(site, "apply", "loop.yml", "-t", "cafe", "-e", "bad=3", "-e", "pin=4711")
+    _, changes, failure, _ = outcome.out.split("\n\n")
+    assert changes == "~ Mark  on cafe\n    for 2, 9; the first ran seq 2; test 2 != 3"
+    assert failure.startswith("! Mark failed on cafe\n    3: ")
+    assert "| 2\n" in failure
+    assert "9" not in failure
+    assert suggested(outcome)[2:] == ["-e", "bad=3"]
     comment = stable(preflight(site, "replay", "--output", "markdown").out)
     assert comment.startswith(
-        "## loop\n\n1 change made in TIME: 1 machine failed.\n\n**failed** on"
+        "## loop\n\n1 change made in TIME: 1 machine failed.\n\n**not completed** on"
     )
 
 
@@ -157,6 +165,7 @@ def test_the_lines_of_a_script_are_not_joined(site):
 def test_exec_and_debug_show_their_output(site):
     outcome = on_terminal(site, "exec", "-t", "cafe", "--", "echo", "hello")
     assert outcome.out == "cafe | hello\n\n1 machine succeeded.\n"
+    assert "preflight retry" in preflight(site, "exec", "-t", "cafe", "--", "false").out
     (site / "say.yml").write_text('tasks: [{debug: {msg: "a\\e[2Jb"}}]')
     assert on_terminal(site, "check", "say.yml", "-t", "cafe").out.startswith("cafe | a\\x1b[2Jb\n")
 

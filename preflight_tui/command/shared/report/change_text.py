@@ -103,7 +103,9 @@ class ChangeText:
         waits = headline(outlook, self._differences.name_of)
         if not self._for_review and (script := _script_lines(group)):
             code = _indented([[(line, "")] for line in script])
-            return layout.wrap("would run:") + layout.cut(code, _MAX_NEW_LINES)
+            return layout.wrap(
+                f"{self._message(group)}{'; the first would run' if group.items else ''}:"
+            ) + layout.cut(code, _MAX_NEW_LINES)
         lines: list[Parts] = []
         if outlook.behind_links or outlook.may_delete:
             lines += layout.wrap(waits, "changed")
@@ -143,7 +145,12 @@ class ChangeText:
     def _message(self, group: Difference) -> str:
         """Return what a task says that it does, unless that is just a command's output."""
         if group.items:
-            return f"for {self._layout.names(group.items, _MAX_PATHS)}"
+            items = f"for {self._layout.names(group.items, _MAX_PATHS)}"
+            if not group.message.startswith(_COMMANDS) or _script_lines(group):
+                return items
+            return f"{items}; the first {one_line(group.message)}"
+        if _script_lines(group):
+            return "would run"  # the details follow
         has_run = self._differences.is_apply and group.module in ("shell", "powershell")
         return (
             "" if has_run and not group.message.startswith(_COMMANDS) else one_line(group.message)

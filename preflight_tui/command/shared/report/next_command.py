@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from preflight.events import RunFinished
+from preflight.events.masking import MASK
 from preflight.events.masking.credentials import has_credential, without_credentials
 from preflight_tui.command.shared.report.problems import NOTICES, Kind
 from preflight_tui.command.shared.report.results import Results
@@ -48,7 +49,11 @@ class Step(NamedTuple):
 
 def next_step(results: Results, end: RunFinished, invocation: Invocation | None) -> Step | None:
     """Return what to do after a run, if anything. A replay has no ``invocation``."""
-    if is_script(results.run) or "PREFLIGHT_BUNDLES" in os.environ:  # a stick has no `preflight`
+    if is_script(results.run):
+        if results.is_command and end.exit_code and MASK not in results.run.playbook:
+            return Step("To repeat it where it did not succeed", typed(["retry", end.run_id]))
+        return None  # a command with a secret is not kept
+    if "PREFLIGHT_BUNDLES" in os.environ:  # a stick has no `preflight`
         return None
     kinds = {problem.kind for problem in results.problems.all()}.difference(NOTICES)
     needs_fix = bool(kinds - {Kind.OFFLINE, Kind.SURVIVED})
@@ -88,11 +93,18 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
     if end.exit_code == 0:
         return None
     is_only_health = bool(kinds) and kinds <= {Kind.UNHEALTHY, Kind.HEALTH_UNKNOWN}
-    if is_only_health and is_complete and results.waves.plan is None:
-        return again(label, "health")
+    if is_only_health and is_complete and results.waves.plan is None and not results.change_count():
+        return again(label, "health" if review else "apply")
     if invocation and invocation.request.bundle and invocation.request.review is None:
         return again(label, "apply")
     variables = _kept_variables(invocation) if invocation and needs_fix else []
+    if (
+        results.cancelled_by == "timeout"
+        and invocation
+        and (limit := invocation.request.settings.get("timeout"))
+    ):
+        label = f"{label}, with more time"  # a retry would inherit the limit
+        variables += ["--timeout", f"{max(60, 2 * limit):.0f}s"]
     return Step(label, typed(["retry", end.run_id, *variables]))
 
 

@@ -27,7 +27,7 @@ from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.outlook import is_waiting
 from preflight_tui.views.reasons import explain
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.sanitize import plain, plain_output
 from preflight_tui.views.warnings import around_name
 from preflight_tui.views.wording import pluralize
 
@@ -108,6 +108,9 @@ class Problems:
                 self._progress(event)
             case TaskOutput() if self._fail_lines is not None:
                 self._progress(event).output.extend(line.text for line in event.lines)
+            case TaskOutput() if event.item:
+                tail = self._progress(event).item_tails.setdefault(event.item, [])
+                tail[:] = [*tail, *(line.text for line in event.lines)][-2 * _TAIL_LINES :]
             case ItemFinished():
                 self._progress(event).add_item(event)
             case TaskFinished():
@@ -175,6 +178,9 @@ class Problems:
         """Return a failed task's last lines, except for the one that its error quotes."""
         if self._fail_lines is not None:
             return list(progress.output) if progress else []
+        if progress and progress.errors:  # the last item may be one that succeeded
+            self.hides_output |= bool(event.output_tail)
+            return []
         quoted = event.error.partition("\n")[0].rpartition(" (")[0]
         lines = [line for line in event.output_tail if line.strip() not in ("", quoted)]
         self.hides_output |= len(lines) > _TAIL_LINES
@@ -234,11 +240,16 @@ class _Progress(msgspec.Struct):
 
     output: deque[str]
     errors: list[str] = []
+    item_tails: dict[str, list[str]] = {}  # of the running items
+    failed_tail: list[str] = []  # of the first item that failed
     items: Counter[str] = msgspec.field(default_factory=Counter[str])
 
     def add_item(self, event: ItemFinished) -> None:
         has_failed = bool(event.error) and not is_waiting(event)
         self.items["failed" if has_failed else event.status] += 1
+        tail = self.item_tails.pop(str(event.index), [])
+        if has_failed and not self.errors:
+            self.failed_tail = [line for line in tail if not event.error.startswith(line.strip())]
         if has_failed and len(self.errors) < _MAX_ITEMS:
             label = plain(event.label) or f"item at index {event.index}"
             self.errors.append(f"{label}: {event.error}")
@@ -246,5 +257,6 @@ class _Progress(msgspec.Struct):
     def item_errors(self) -> str:
         if not self.errors:
             return ""
+        output = [f"| {plain_output(line)}" for line in self.failed_tail[-_TAIL_LINES:]]
         count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
-        return "\n".join([*self.errors, count])
+        return "\n".join([self.errors[0], *output, *self.errors[1:], count])

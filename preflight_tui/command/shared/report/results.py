@@ -10,6 +10,7 @@ from preflight.events import (
     RunStarted,
     TargetFinished,
     TaskFinished,
+    TaskStarted,
 )
 from preflight_tui.command.shared.report.problems import Kind, Problems
 from preflight_tui.views.differences import Differences
@@ -45,6 +46,7 @@ class Results:
         self.healthy: set[str] = set()
         self.cancelled_by = ""
         self.has_tags = False
+        self._begun: set[str] = set()
 
     def __call__(self, event: Event) -> None:
         self.differences.update(event)
@@ -53,6 +55,8 @@ class Results:
         match event:
             case TaskFinished(reason=Reason.TAG_FILTERED):
                 self.has_tags = True
+            case TaskStarted():
+                self._begun.add(event.target)
             case RunStarted():
                 self.run = event
                 self.is_command = is_script(event) and event.playbook.startswith("!")
@@ -89,7 +93,7 @@ class Results:
             if kind in kinds:
                 return word
         if status != "ok":
-            return "not started" if status == "not_started" else "interrupted"
+            return "interrupted" if target in self._begun or self.run.health_only else "not started"
         if self.run.health_only:
             return "healthy" if target in self.healthy else "without a health result"
         if self.is_command:

@@ -135,6 +135,13 @@ def test_output_that_differs_is_shown_with_its_machines():
     assert lines == ["Aborted (exit code 1)", "on a:", "| disk full", "on b:", "| no network"]
 
 
+def test_a_templated_name_is_not_that_of_one_machine():
+    events = [
+        TaskFinished(target=n, task="t", name=f"Note for {n}", status="changed") for n in "ab"
+    ]
+    assert report(collect(["a", "b"], events))[0] == "~ Note for …  on a, b"
+
+
 def test_causes_that_differ_only_by_address_are_one():
     events = []
     for number, name in enumerate(FLEET):
