@@ -29,6 +29,7 @@ from __future__ import annotations
 import asyncio
 import posixpath
 import socket
+import stat
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -150,7 +151,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
                 reading = group.create_task(_read_source(params, ctx))
-                goal = _goal(params, lambda dest: _select(reading.result(), dest))
+                goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
                 if goal.lists_by_source:
                     await asyncio.wait([reading])
                 dest = await scan_dest(goal, ctx)
@@ -187,12 +188,18 @@ def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
     return Goal(params.dest, select, params.exclude, keep, params.delete, params.app, build)
 
 
-def _select(source: Tree, dest: Tree) -> Items:
+def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:
+    # A build's private file, such as .env, stays so. If all are private, that is only a umask.
+    has_public_file = any(entry.mode & stat.S_IROTH for entry in source.entries.values())
+    keeps_private = params.build and params.owner and has_public_file
     items: Items = {}
     for name, spelling in match_names(sorted(source.entries), dest).items():
         needs_copy = source.entries[name].kind == "link" and not dest.has_links
         original = linked_file(source, name) if needs_copy else name
-        items[spelling] = Item(source.entries[original], f"{source.root}/{original}")
+        entry, mode = source.entries[original], None
+        if keeps_private and entry.kind == "file" and not entry.mode & stat.S_IROTH:
+            mode = entry.mode & stat.S_IRWXU
+        items[spelling] = Item(entry, f"{source.root}/{original}", mode)
     return items
 
 

@@ -18,6 +18,7 @@ from preflight.interfaces.transfers import Transfers
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import Result
 from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.run.inputs.bundled_sources import VerifyFolder
@@ -139,6 +140,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     modules: Modules
     scope: Scope
     requirements: RequirementChecker
+    tasks: Sequence[TaskSpec] = ()
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's look."""
     on_picture: Callable[[bytes], None] | None = None

@@ -10,7 +10,9 @@ import stat
 from typing import NamedTuple
 
 from preflight.errors import TargetError
+from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
+from preflight.interfaces.resources import path_resource
 from preflight.modules.support.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.support.apps.saved import plan_saving
 from preflight.modules.support.apps.stamps import stamped_files
@@ -18,7 +20,7 @@ from preflight.modules.support.apps.warnings import build_warnings, saving_warni
 from preflight.modules.support.base import Diff
 from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Commit
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.hashing import fill_digests
@@ -74,7 +76,9 @@ class Comparison(NamedTuple):
         if dest.has_links:
             gone = {*steps.obstacles, *steps.removals, *self.plan.links} & dest.entries.keys()
             names += [name for name in gone if dest.entries[name].kind == "link"]
-        return sorted(set(names) - self.build.unedited)
+        edits = set(names) - self.build.unedited
+        databases = (name for name in names if any(name + end in edits for end in SQLITE_JOURNALS))
+        return sorted({*edits, *databases})
 
 
 async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = None) -> Tree:
@@ -115,7 +119,7 @@ async def inspect_folder(
         ctx.warn(f"the app cannot write to {dest.root}: give it to the app's account with chown -R")
     if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
-        ctx.warn(saving_warning("would move", edits, saving.root))
+        ctx.warn(saving_warning("would move", edits, saving))
     return found
 
 
@@ -160,7 +164,10 @@ async def compare(
     if installed:
         unedited = await installed.unedited_in(dest, ctx)
         build = BuildState(installed, Manifest.of(goal, all_items), unedited)
-        plan.treat_as_build(owned, unedited, is_recorded=installed == build.wanted)
+        taken_over = _taken_over(owned.keys() - all_items.keys(), goal, ctx)
+        plan.treat_as_build(
+            owned.keys() - taken_over, unedited, is_recorded=installed == build.wanted
+        )
     for name, item in items.items():
         plan.add(name, *item)
     if installed and installed.is_empty:
@@ -169,6 +176,22 @@ async def compare(
     plan.finish(goal.spared, delete=goal.delete or bool(build))
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     return Comparison(goal, dest, permissions, plan, build)
+
+
+def _taken_over(dropped: set[str], goal: Goal, ctx: TaskContext) -> set[str]:
+    """Return those of the old build's entries that another task now writes or mirrors."""
+    if not dropped:
+        return set()
+    changes = ctx.planned_changes()
+    written = {change.resource for change in changes if change.verb in ("writes", "replaces")}
+    mirrored = {change.resource for change in changes if change.verb == "replaces"}
+    mirrored -= {*containers(path_resource(goal.path)), path_resource(goal.path)}
+    paths = {name: path_resource(f"{goal.path}/{name}") for name in dropped}
+    return {
+        name
+        for name, path in paths.items()
+        if path in written or mirrored.intersection(containers(path))
+    }
 
 
 def _to_hand_over(items: Items, dest: Tree) -> set[str]:

@@ -86,7 +86,7 @@ async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Savi
         return None
     saving = await plan_saving(now.goal, now.dest, plan.steps.saves, ctx)
     plan.steps.save_folder = saving.folder
-    ctx.warn(saving_warning("move", plan.steps.saves, saving.root))
+    ctx.warn(saving_warning("move", plan.steps.saves, saving))
     return saving
 
 

@@ -316,6 +316,7 @@ class TargetRun:
             yield TargetContext(
                 **asdict(self._context),
                 host=self._plan.host,
+                tasks=self._plan.tasks,
                 target=target,
                 modules=modules,
                 scope=scope,

@@ -69,6 +69,18 @@ def resolve_task(context: TargetContext, spec: TaskSpec) -> TaskInputs:
     return TaskInputs(spec, scope, context.module_inputs(spec.module), context.playbook)
 
 
+def _planned_changes(context: TargetContext) -> list[Touch]:
+    """Return what the target's tasks declare that they change, whatever their tags."""
+    changes: list[Touch] = []
+    for spec in context.tasks:
+        if not spec.reads:  # so that a check and an apply agree
+            inputs = resolve_task(context, spec)
+            with suppress(PreflightError):  # reported when that task runs
+                for _, args in inputs.items.runnable():
+                    changes += inputs.effects(args).changes
+    return changes
+
+
 class TaskRun:
     """One execution of a task.
 
@@ -291,6 +303,7 @@ class TaskRun:
             more_folders=folders[1:],
             dry_run=context.dry_run or context.only_checks,
             unapplied=self._unapplied,
+            planned_changes=partial(_planned_changes, context),
             render=None if items.is_loop else items.renderer_for_module(0),
             item_output=self.report.output.for_item,
             become=self._become(),

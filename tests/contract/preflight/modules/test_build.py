@@ -10,7 +10,9 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.modules.support.apps import records
+from preflight.targets.local.target import LocalTarget
 from tests.support.build_histories import check_history, files_in
+from tests.support.builtin_run import run_tasks
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.modules import workbench
 from tests.support.stub_programs import write_program
@@ -115,6 +117,7 @@ async def test_saved_keeps_the_first_and_the_last_three_copies_of_each_file(app)
             app.dest, {"data/log": b"%d" % day} | ({"calibration": b"c"} if day == 1 else {})
         )
         await app.deploy()
+        assert ("in place of older copies" in app.warnings[0]) == (day > 3)
     assert sorted(files_in(app.saved).values()) == [b"0", *[b"0.5.0"] * 5, b"4", b"5", b"6", b"c"]
     assert all(any(path.iterdir()) for path in app.saved.rglob("*") if path.is_dir())
 
@@ -243,6 +246,48 @@ async def test_check_does_not_announce_the_removal_of_a_folder_with_saves(app):
     app.build({})
     check = await app.bench.check("sync", src="build", build=True, **app.task)
     assert [change.path for change in check.changes] == [f"{app.dest}/empty"]
+
+
+async def test_database_is_replaced_and_saved_together_with_its_journals(app):
+    def query(file, sql):  # it ends like a killed app, which leaves the journal
+        script = "import os, sqlite3, sys; "
+        script += "db = sqlite3.connect(sys.argv[1], isolation_level=None); "
+        script += "print([db.execute(it).fetchall() for it in sys.argv[2:]][-1]); os._exit(0)"
+        return subprocess.check_output([sys.executable, "-uc", script, file, *sql.split(";")])
+
+    query(app.build({}) / "v.db", "create table t(a); pragma journal_mode=wal")
+    await app.deploy()
+    query(app.dest / "v.db", "insert into t values (7)")
+    query(app.build({}) / "v.db", "create table t(a); insert into t values (1)")
+    await app.deploy()
+    (saved,) = app.saved.glob("*/v.db")
+    assert query(saved, "select * from t") == b"[(7,)]\n"
+    assert query(app.dest / "v.db", "select * from t") == b"[(1,)]\n"
+
+
+async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):
+    app.build({"films/a": b"1", "settings": b"1", "old": b""})
+    await app.deploy()
+    app.build({"films/.gitkeep": b""})
+    write_tree(app.folder, {"films/a": b"1"})
+    tasks = [
+        {"sync": {"src": "films", "dest": f"{app.dest}/films", "delete": True}},
+        {"file": {"dest": f"{app.dest}/settings", "content": "2"}},
+        {"sync": {**app.task, "src": "build", "build": True}},
+    ]
+    for statuses in ("ok changed changed", "ok ok ok"):
+        results = await run_tasks(LocalTarget("here"), app.folder, *tasks)
+        assert [result.status for result in results] == statuses.split()
+        assert files_in(app.dest) == {"start": b"go", "films/a": b"1", "settings": b"2"}
+
+
+async def test_private_file_of_a_build_stays_private(app):
+    build = app.build({".env": b"TOKEN=1"})
+    modes = {".env": 0o600, "start": 0o644}
+    for name, mode in modes.items():
+        (build / name).chmod(mode)
+    await app.deploy(owner=str(os.getuid()))
+    assert {path.name: path.stat().st_mode & 0o777 for path in app.dest.iterdir()} == modes
 
 
 async def test_single_file_replaces_the_one_before(app):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from preflight.modules.support.apps.manifest import Manifest
+from preflight.modules.support.apps.saved import Saving
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.plan import SyncPlan
@@ -13,9 +14,10 @@ from preflight.modules.support.transfer.tree import Tree, parent_of, stays_insid
 _MAX_NAMED = 10
 
 
-def saving_warning(verb: str, names: Sequence[str], folder: str) -> str:
+def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> str:
+    loss = ", in place of older copies" if saving.outdated else ""
     return (
-        f"files that were written on the target {verb} to {folder}: {_some(names)}; "
+        f"files that were written on the target {verb} to {saving.root}{loss}: {_some(names)}; "
         "list in keep those that should stay"
     )
 

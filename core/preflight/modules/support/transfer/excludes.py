@@ -12,6 +12,9 @@ from typing import NamedTuple
 
 from preflight.interfaces.sources import IGNORED_FOLDERS
 
+SQLITE_JOURNALS = ("-wal", "-shm", "-journal")
+"""The suffixes of the files that are part of a database, and would damage any other."""
+
 _NEVER_SYNCED = (
     *sorted(IGNORED_FOLDERS),
     *(".preflight-*", "lost+found", "System Volume Information", "$RECYCLE.BIN"),
@@ -97,7 +100,7 @@ def keep_patterns(keep: Sequence[str], dest: str) -> list[str]:
     patterns += [part.strip() for p in patterns if "," in p for part in p.split(",")]
     patterns += [p[len(root) :] for p in patterns if p.lower().startswith(f"{root.lower()}/")]
     files = [pattern for pattern in patterns if not pattern.endswith(("/", "*"))]
-    return patterns + [file + suffix for file in files for suffix in ("-wal", "-shm", "-journal")]
+    return patterns + [file + suffix for file in files for suffix in SQLITE_JOURNALS]
 
 
 def _parse(pattern: str) -> Iterator[Glob]:

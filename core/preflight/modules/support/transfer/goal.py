@@ -22,18 +22,25 @@ Items = dict[str, Item]
 
 
 class Goal(NamedTuple):
-    """``path`` is the folder as the task names it. ``select`` fits the source to a listing of it.
+    """``path`` is the folder as the task names it. ``source`` gives the items for a listing of it.
 
     ``build`` is the name of the source if that is the build of ``app``, and otherwise empty.
     """
 
     path: str
-    select: Callable[[Tree], Items]
+    source: Callable[[Tree], Items]
     exclude: Sequence[str]
     keep: Sequence[str]
     delete: bool
     app: str | None
     build: str
+
+    def select(self, dest: Tree) -> Items:
+        """A build brings the folder of a Git placeholder, but not the file: a mirror deletes it."""
+        items = self.source(dest)
+        if not self.build:
+            return items
+        return {name: item for name, item in items.items() if not name.endswith("/.gitkeep")}
 
     @property
     def lists_by_source(self) -> bool:

@@ -16,7 +16,7 @@ from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.redaction import is_private_mode
-from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
 from preflight.modules.support.transfer.staging import disk_bytes, staged_name
 from preflight.modules.support.transfer.tree import (
@@ -141,7 +141,9 @@ class SyncPlan:
         if delete and candidates:
             removable = candidates & without_excluded(entries, excludes).keys()
             if self._owned is not None:
-                removable &= {*self._owned, *in_the_way}
+                going = {*self.steps.moves, *removable.intersection(self._owned)}
+                journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
+                removable &= {*self._owned, *in_the_way, *journals}
             self._dest.expect_readable(removable)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:
