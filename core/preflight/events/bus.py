@@ -77,12 +77,15 @@ class Bus:
 
         An event emitted by a sink is queued until all sinks have received the current one.
         """
+        self._publish(self.masked(event))
+
+    def masked(self, event: Event) -> Event:
+        """Return ``event`` without the hidden secrets."""
         if not self._secrets:
-            self._publish(event)
-        elif isinstance(event, TaskOutput):  # from a worker, which handled split secrets
-            self._publish(self._mask_output(event, ended=True))
-        else:
-            self._publish(self._mask_event(event))
+            return event
+        if isinstance(event, TaskOutput):  # from a worker, which handled split secrets
+            return self._mask_output(event, ended=True)
+        return self._mask_event(event)
 
     def emit_lines(self, event: TaskOutput, more: MoreOutput) -> tuple[list[Line], list[Line]]:
         """Publish task output. Return the masked lines and the lines that were held back.

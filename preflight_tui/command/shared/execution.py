@@ -24,7 +24,7 @@ from preflight_tui.command.shared.preparation import prepare_request
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.prompts import launcher_channel
 from preflight_tui.command.shared.report.next_command import Invocation, typed
-from preflight_tui.command.shared.secret_vars import warn_about_plain_secrets
+from preflight_tui.command.shared.secret_vars import hiding_plain_secrets, warn_about_plain_secrets
 from preflight_tui.command.shared.signals import abort, counted_signals
 from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
@@ -112,7 +112,8 @@ async def _run(
             review_file = getattr(args, "save", None) or getattr(args, "reviewed", None)
             invocation = Invocation(prepared.request, cwd, engine.bus.mask, review_file)
             sink = sink_for(args, writer.text(sys.stdout.encoding), invocation=invocation)
-            printer = _EventPrinter(sink, writer)
+            overrides = () if args.output == "json" else prepared.request.overrides
+            printer = _EventPrinter(hiding_plain_secrets(sink, overrides), writer)
             engine.add_sink(printer)
             if observer is not None:
                 observer(engine)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from preflight.events.bus import Bus, Sink
 from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import is_sensitive_name
 from preflight.secrets.prompts import question_for
@@ -50,11 +51,25 @@ def _name_or_file(argument: str) -> str:
     return argument if value[:1] == "@" else name
 
 
-def warn_about_plain_secrets(overrides: list[str]) -> None:
-    """Warn about each ``-e`` that looks like a secret. It is not masked, and a retry needs it."""
-    for name, _, value in (override.partition("=") for override in overrides):
-        looks_secret = is_sensitive_name(name.split(".")[-1]) or has_credential(value)
-        if value and looks_secret and not value.startswith("secret:"):
-            print_warning(
-                f"-e {name} may be printed, and is stored in plain text: use --secret-var"
-            )
+def _plain_secrets(overrides: Iterable[str]) -> list[tuple[str, str]]:
+    """Return the name and value of each ``-e`` that looks like a secret."""
+    return [
+        (name, value)
+        for name, _, value in (override.partition("=") for override in overrides)
+        if is_sensitive_name(name.split(".")[-1]) or has_credential(value)
+        if value not in ("", "true", "false") and not value.startswith("secret:")
+    ]
+
+
+def warn_about_plain_secrets(overrides: Iterable[str]) -> None:
+    """Warn about each ``-e`` that looks like a secret. The run stores it, as a retry needs it."""
+    for name, _ in _plain_secrets(overrides):
+        print_warning(f"-e {name} may be printed, and is stored in plain text: use --secret-var")
+
+
+def hiding_plain_secrets(sink: Sink, overrides: Iterable[str]) -> Sink:
+    """Keep such values out of a report, which may be posted to a pull request."""
+    masker = Bus()
+    for _, value in _plain_secrets(overrides):
+        masker.hide(value)
+    return lambda event: sink(masker.masked(event))
