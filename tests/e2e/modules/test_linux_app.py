@@ -260,6 +260,21 @@ def test_helper_does_not_hide_a_crash(exhibit):
     assert exhibit.status()["crashes"] == 1
 
 
+def test_build_that_dies_before_its_window_is_unhealthy_although_its_script_waits(exhibit):
+    start = f"#!/bin/sh\nsleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app & wait"
+    exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
+    exhibit.deploy(state="stopped")
+    exhibit.start_with(HEALTHY_S=0)
+    wait_until((exhibit.home / ".local/state/preflight/show.window").exists, exhibit.log)
+    (exhibit.home / "broken").touch()
+    exhibit.control("restart", "show")
+    exhibit.wait_for_status("unhealthy", 0)
+    (exhibit.home / "broken").unlink()
+    exhibit.control("restart", "show")
+    wait_until(lambda: exhibit.log().count("has a window") == 2, exhibit.log)
+    exhibit.wait_for_status("healthy", 0)
+
+
 def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     start = b'sleep 600 & echo "helper $!" >>~/starts; echo no licence >&2; exit 7'
     exhibit.build("1", start=start)

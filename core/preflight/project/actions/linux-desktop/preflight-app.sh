@@ -236,9 +236,27 @@ has_moved_on() {
   return 1
 }
 
+# A program may die before we see its window, which leaves a script that looks like a server's. So
+# remember that this command has shown an exhibit, and expect one from later runs and builds.
+remember_window() {
+  ! $window_noted && [ -n "$exhibit" ] && [ $((now - opened)) -ge $HEALTHY_S ] || return 0
+  window_noted=true
+  printf '%s\n' "$command_line" 2>/dev/null >"$state/$name.window"
+}
+
+owes_window() {
+  $window_due && is_shell "$1" || return
+  for pid in $(processes); do
+    if read_process "$pid" && ! is_tool && has_window "$pid"; then window_due=false; fi
+  done
+  $window_due
+}
+
 # Return when the exhibit has ended. Set $code if the command has, and $cause unless all went well.
 watch_command() {
-  code= cause= exhibit= closed= passed=0 awaited=false
+  code= cause= exhibit= closed= passed=0 awaited=false window_due=false
+  [ "$(cat "$state/$name.window" 2>/dev/null)" != "$command_line" ] || window_due=true
+  window_noted=$window_due
   while tick; do
     if [ -z "$code" ] && ! is_alive "$1"; then
       wait "$1"
@@ -265,7 +283,8 @@ watch_command() {
 
     if [ -n "$exhibit" ] || [ -z "$closed$code" ]; then
       [ -z "$code" ] || cause="its window closed" # only its parent learns its exit code
-      report running
+      remember_window
+      if owes_window "$1"; then report windowless; else report running; fi
     elif [ -n "$code" ] && ! has_processes; then
       log "its last process has ended"
       return
