@@ -296,6 +296,8 @@ class Differences:
     def _add(
         self, event: TaskFinished, changes: Sequence[Change], errors: list[str], labels: list[str]
     ) -> None:
+        if self.is_apply and event.module == "directory":
+            changes = [_with_contents(change) for change in changes]
         message = event.message or event.error
         outlook = event.outlook or Outlook()
         identity = msgspec.json.encode((event.task, changes or message, outlook, errors, labels))
@@ -345,6 +347,13 @@ def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
     for group in groups:
         tasks.setdefault(group.task, []).append(group)
     return [sorted(variants, key=_rank) for variants in tasks.values()]
+
+
+def _with_contents(change: Change) -> Change:
+    """Say that a removed directory took its contents along, which only a check lists."""
+    if (change.before, change.after) != ("a directory", None):
+        return change
+    return msgspec.structs.replace(change, before="a directory, with everything in it")
 
 
 def _shared_name(one: str, other: str) -> str:

@@ -20,6 +20,7 @@ from preflight_tui.views.outlook import (
 )
 from preflight_tui.views.parts import text_of
 from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.warnings import RunWarning
 from preflight_tui.views.wording import join_truncated, pluralize
 
@@ -29,6 +30,8 @@ MAX_CHARS = 65_536
 """The longest comment that GitHub accepts."""
 _CUT_CHARS = 60_000  # leaves room for what a CI job adds
 _CUT_NOTICE = "\n**Shortened** to fit a comment. Add `-v` for the whole report.\n"
+
+_LeftOut = Sequence[tuple[Sequence[str], Sequence[str]]]
 
 
 class _Limits(NamedTuple):
@@ -62,20 +65,22 @@ def markdown(
     warnings: Sequence[RunWarning] = (),
     *,
     totals: str = "",
+    left_out: _LeftOut = (),
     in_full: bool = False,
 ) -> str:
     """Render the failed checks, warnings and changes.
 
     Unless ``in_full``, a report that would not fit a comment loses detail first, then its end.
+    ``left_out`` pairs the names of tasks that did not run with their targets.
     """
     heading = f"## {escape(title[:1000])}\n" + (f"\n{totals}\n" if totals else "")
     last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
-    sections = _sections(differences, warnings, _Limits(idle_steps=in_full))
+    sections = _sections(differences, warnings, left_out, _Limits(idle_steps=in_full))
     whole = "".join([heading, *sections, last_line])
     if in_full or len(whole) <= MAX_CHARS:
         return whole
     for limits in _CUTS:
-        sections = _sections(differences, warnings, limits)
+        sections = _sections(differences, warnings, left_out, limits)
         if sum(map(len, sections)) <= _CUT_CHARS:
             break
     count = sum(end <= _CUT_CHARS for end in accumulate(map(len, sections)))
@@ -85,17 +90,23 @@ def markdown(
 
 
 def _sections(
-    differences: Differences, warnings: Sequence[RunWarning], limits: _Limits
+    differences: Differences, warnings: Sequence[RunWarning], left_out: _LeftOut, limits: _Limits
 ) -> list[str]:
     label = "not completed" if differences.is_apply else "not checked"
     failures = [
         f"\n**{label}** on {limits.targets(names)}: {escape(limits.line(one_line(reason)))}\n"
         for reason, names in differences.failed_checks.items()
     ]
-    name_of = differences.name_of
+    label = "not run" if differences.is_apply else "not checked"
+    failures += [
+        f"\n**{label}** on {limits.targets(targets)}: {limits.targets(names)}\n"
+        for names, targets in left_out
+    ]
+    name_of, listing = differences.name_of, ScriptListing()
     tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
+    tasks = [listing.of_task(task) for task in tasks]
     changes = ["\n".join(_task_lines(task, name_of, limits)) + "\n" for task in tasks]
-    if conditional := differences.conditional_tasks():
+    if conditional := [listing.of_task(task) for task in differences.conditional_tasks()]:
         changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
         changes += [
             item for task in conditional for item in _conditional_items(task, name_of, limits)

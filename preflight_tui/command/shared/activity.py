@@ -11,6 +11,7 @@ from preflight.events import (
     HealthChecked,
     HealthStarted,
     RolloutChanged,
+    RunStarted,
     TargetFinished,
     TargetReady,
     TargetStarted,
@@ -25,6 +26,9 @@ from preflight.events import (
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import join_truncated
 
+QUEUED = "waiting for a turn"
+_CONNECTING = "connecting"
+_OFFLINE = "waiting for a connection"
 _MAX_NAMES = 3  # of activities, and of the targets of each
 _HELD = {"paused": "the rollout is paused", "asking": "the rollout waits for the operator"}
 
@@ -46,11 +50,14 @@ class Activity:
         self._name_of = name_of
         self._work: dict[str, dict[str, Work]] = {}  # by target, then by task or "" for its own
         self._plans: dict[str, list[str]] = {}
+        self._concurrency = 0
         self._soak = ""
         self._held = ""
 
     def __call__(self, event: Event) -> None:
         match event:
+            case RunStarted():
+                self._concurrency = event.concurrency
             case TaskStarted():
                 self._begin(event, self._name_of(event))
             case TaskOutput():
@@ -59,10 +66,10 @@ class Activity:
             case TaskProgress() | TransferProgress():
                 self._note(event, event.describe())
             case TargetStarted():
-                self._begin(event, "connecting")
+                self._begin(event, _CONNECTING)
                 self._plans[event.target] = [task.key for task in event.tasks]
             case TargetWaiting():
-                self._begin(event, "waiting for a connection")
+                self._begin(event, _OFFLINE)
                 self._note(event, event.reason)
             case HealthStarted():
                 self._begin(event, "health checks")
@@ -94,10 +101,25 @@ class Activity:
     def by_name(self) -> dict[str, list[Work]]:
         """Group the work in progress by its name, the oldest first in each group."""
         groups: dict[str, list[Work]] = {}
-        for running in self._work.values():
+        queued = self._queued()
+        for target, running in self._work.items():
             for work in running.values():
-                groups.setdefault(work.name, []).append(work)
+                shown = msgspec.structs.replace(work, name=QUEUED) if target in queued else work
+                groups.setdefault(shown.name, []).append(shown)
         return {name: sorted(each, key=lambda work: work.since) for name, each in groups.items()}
+
+    def _queued(self) -> set[str]:
+        """Return the targets for which those at work leave no slot. No event tells us."""
+        states = {
+            target: running[""].name if "" in running else ""
+            for target, running in self._work.items()
+            if running
+        }
+        busy = sum(state not in (_CONNECTING, _OFFLINE) for state in states.values())
+        if not (busy and self._concurrency):
+            return set()
+        not_ready = [target for target, state in states.items() if state == _CONNECTING]
+        return set(not_ready[max(0, self._concurrency - busy) :])
 
     def describe(self) -> str:
         """Return a text such as ``Fetch films on lobby-1, lobby-2``, or "" if nothing runs."""

@@ -69,6 +69,7 @@ from preflight_tui.views.outlook import (
 from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
+from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.script_run import OneTask, is_script
 from preflight_tui.views.warnings import RunWarning, Warnings
 from preflight_tui.views.waves import list_names
@@ -103,7 +104,8 @@ class TextView:
         invocation: Invocation | None = None,
     ) -> None:
         self._results = Results(in_full=full_report)
-        self._own_scripts = None if full_report else OwnScripts()
+        self._own_scripts = OwnScripts()
+        self._listing = ScriptListing()
         self._invocation = invocation
         self._write = _discard if quiet else write
         self._write_summary = write
@@ -139,14 +141,23 @@ class TextView:
 
     def __call__(self, event: Event) -> None:
         """Show one event."""
-        if self._own_scripts is not None:
+        if not self._results.in_full:
             event = self._own_scripts.describe(event)
         events = [event] if self._script is None else self._script.rewrite(event)
         for shown in events:
             self._names(shown)
             self.activity(shown)
             self._results(shown)
-            self._show(shown)
+            self._show(self._for_full_log(shown) if self._results.in_full else shown)
+
+    def _for_full_log(self, event: Event) -> Event:
+        """Leave our scripts to the report, except that of a failed step, which it lacks."""
+        described = self._own_scripts.describe(event)
+        if described is event or not isinstance(event, TaskFinished) or event.outlook is None:
+            return described
+        if event.status in ("failed", "ignored") and not is_waiting(event):
+            return replace(event, outlook=self._listing.of_step(event.outlook))
+        return described
 
     def _show(self, event: Event) -> None:
         if isinstance(event, TargetFinished):

@@ -4,6 +4,9 @@ Between frames, the cursor rests on an empty line *above* them, so erasing them 
 below the cursor. That needs no count of lines, which a resize would make wrong by wrapping them
 anew; rich's ``Live`` counts. The empty line also takes the echo of Ctrl-C and other keys. No mode
 of the terminal stays changed, so there is nothing to restore if the process is killed.
+
+On narrowing, tmux can push lines from the top of the screen into its history. Those stay there,
+since a program can only erase the history as a whole.
 """
 
 from __future__ import annotations

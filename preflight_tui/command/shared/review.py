@@ -41,7 +41,14 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
         if isinstance(event, RunFinished):
             title, totals = results.run.playbook, totals_text(results, event)
             out.write(
-                markdown(title, results.differences, list(warnings), totals=totals, in_full=in_full)
+                markdown(
+                    title,
+                    results.differences,
+                    list(warnings),
+                    totals=totals,
+                    left_out=results.problems.left_out_groups(),
+                    in_full=in_full,
+                )
             )
             out.flush()
 

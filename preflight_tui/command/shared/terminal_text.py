@@ -10,7 +10,7 @@ import time
 from typing import TextIO
 
 from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
-from preflight_tui.command.shared.activity import Activity, Work
+from preflight_tui.command.shared.activity import QUEUED, Activity, Work
 from preflight_tui.command.shared.live_lines import LiveLines, terminal_size
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.next_command import Invocation
@@ -139,7 +139,10 @@ class TerminalView:
 
     def _running(self, now: float, width: int) -> list[Parts]:
         """Return a row for each task, with the target that has been at it longest."""
-        groups = sorted(self._activity.by_name().values(), key=lambda group: group[0].since)
+        groups = sorted(
+            self._activity.by_name().values(),
+            key=lambda group: (group[0].name == QUEUED, group[0].since),
+        )
         shown = groups[:_MAX_ROWS]
         titles = [plain(self._title(group[0])) for group in shown]
         room = min(max(map(cell_width, titles), default=0), width * 2 // 5)

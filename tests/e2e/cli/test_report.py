@@ -68,6 +68,8 @@ def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
     (site / "hall-2.full").touch()
     apply = on_terminal(site, *suggested(check))
     assert stable(apply.out) == snapshot(name="apply")
+    comment = preflight(site, "replay", "--output", "markdown").out
+    assert "**not run** on hall\\-2, shop: Playlist, Reload\n" in comment
 
     for marker in site.glob("*.full"):
         marker.unlink()
@@ -159,7 +161,29 @@ def test_a_machine_that_missed_the_review_needs_another(site):
 def test_the_lines_of_a_script_are_not_joined(site):
     (site / "two.yml").write_text('tasks: [{shell: {script: "cd /\\ntrue"}}]')
     assert "would run:\n      cd /\n      true\n" in preflight(site, "check", "two.yml").out
+    for flags in (["-v"], ["--save", "seen.json"]):
+        report = preflight(site, "check", "two.yml", "-t", "cafe", *flags).out.split("\n\n")[1]
+        assert "      cd /\n      true" in report
+        assert "cd / true" not in report
     assert "ran a script of 2 lines" in preflight(site, "apply", "two.yml", "-t", "cafe").out
+
+
+def test_a_built_in_script_appears_once_and_readable(site):
+    inputs = {"repo": "/none", "ref": "a" * 40, "dest": f"{site}/{{{{ target.name }}}}"}
+    (site / "git.yml").write_text(f"tasks: [{{uses: preflight/linux-git-sync, with: {inputs}}}]")
+    text = preflight(site, "check", "git.yml", "-t", "cafe,shop", "-v").out
+    for out in (text, preflight(site, "replay", "-v", "--output", "markdown").out):
+        assert out.count("resolve_ref() {") == 1
+        assert '  fail() { echo "$1" >&2; exit 2; }\n' in out
+        assert '  echo "$SYNC_DEST: is at commit $wanted$note"\n' in out
+        assert len(re.findall(r'<script \w+>,"sh","(check|apply)"]', out)) == 4
+
+
+def test_an_apply_says_that_a_folder_went_with_its_contents(site):
+    (site / "old" / "films").mkdir(parents=True)
+    (site / "tidy.yml").write_text(f"tasks: [{{directory: {{path: {site}/old, ensure: absent}}}}]")
+    out = preflight(site, "apply", "tidy.yml", "-t", "cafe").out
+    assert "/old  removed: a directory, with everything in it\n" in out
 
 
 def test_exec_and_debug_show_their_output(site):

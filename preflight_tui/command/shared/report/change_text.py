@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 from itertools import groupby, takewhile
+from typing import NamedTuple
 
 from preflight.events import Change
 from preflight.events.types import format_bytes
@@ -17,17 +18,32 @@ from preflight_tui.views.differences import Difference, Differences, UserTask
 from preflight_tui.views.outlook import detail_lines, headline, outlook_lines, preview_lines
 from preflight_tui.views.parts import Parts, text_of
 from preflight_tui.views.sanitize import one_line, plain, plain_lines
+from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.wording import pluralize
 
-_MAX_LINES = 12  # of one task
-_MAX_PATHS = 6
-_MAX_NEW_LINES = 4  # of an added or removed file
+_MANY_MACHINES = 50
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
-_MAX_LINE_CHARS = 156  # two rows of a terminal
 _ATTRIBUTE = re.compile(r" \((mode|owner|group)\)$")
 _SIZE_AND_DIGEST = re.compile(r"(\d{1,20}) bytes(?:, sha256 [0-9a-f]+)?")
+_EXIT_CODE = re.compile(r" \([^()]* ended with exit code \d+\)$")
 _COMMANDS = ("would run ", "ran ")
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
+
+
+class _Limits(NamedTuple):
+    """How much of one task to show."""
+
+    lines: int = 12
+    run: int = 4  # lines that are added or removed together
+    paths: int = 6
+    chars: int = 156  # of a line: two rows of a terminal
+    names: int = 12  # of machines
+
+
+_TIGHTER = (
+    _Limits(lines=7, run=2, paths=4, chars=76, names=4),
+    *(_Limits(lines, run=1, paths=2, chars=76, names=2) for lines in (5, 4, 3, 2, 1)),
+)
 
 
 class ChangeText:
@@ -37,8 +53,23 @@ class ChangeText:
         self._differences = differences
         self._layout = layout
         self._for_review = for_review
+        self._limits = _Limits()
+        self._listing = ScriptListing()
         groups = differences.groups()
         self._changed = differences.user_tasks(g for g in groups if g.is_change or g.waits)
+
+    @property
+    def is_one_for_a_fleet(self) -> bool:
+        return len(self._changed) == 1 and len(self._changed[0].targets) >= _MANY_MACHINES
+
+    def lines_within(self, rows: int) -> list[Parts]:
+        """Shorten the diffs until they fit on a terminal. The count of deletions always stays."""
+        lines = self.lines()
+        for limits in _TIGHTER:
+            if self._layout.rows(lines) > rows:
+                self._limits = limits
+                lines = self.lines()
+        return lines
 
     def lines(self) -> list[Parts]:
         lines = [line for task in self._changed for line in self._task(task, _sign(task))]
@@ -56,7 +87,9 @@ class ChangeText:
 
     def _task(self, task: UserTask, sign: str) -> list[Parts]:
         title = [(f"{sign} ", _STYLES.get(sign, "muted")), (plain(task.name), "bold")]
-        heading = self._layout.heading([*title, ("  on", "muted")], task.targets)
+        heading = self._layout.heading(
+            [*title, ("  on", "muted")], task.targets, self._limits.names
+        )
         body = self._in_full(task) if self._layout.in_full else self._in_short(task)
         if not body and sign == "?":
             body = self._layout.wrap("waits for the changes above")
@@ -64,7 +97,7 @@ class ChangeText:
 
     def _in_full(self, task: UserTask) -> list[Parts]:
         lines: list[Parts] = []
-        for variants in task.steps:
+        for variants in self._listing.of_task(task).steps:
             for group in variants:
                 if task.is_action or len(variants) > 1:
                     label = f"{task.step_name(group)} on {', '.join(sorted(group.targets))}:"
@@ -72,7 +105,7 @@ class ChangeText:
                 if (
                     group.has_no_diff
                     and not group.outlook.intent
-                    and (text := self._message(group))
+                    and (text := (task.is_action and _finding(group)) or self._message(group))
                 ):
                     lines += self._layout.wrap(text)
                 preview = outlook_lines(group.changes, group.outlook, self._differences.name_of)
@@ -84,7 +117,7 @@ class ChangeText:
         for shown, *others in task.steps:
             step = self._step(task, shown)
             if not task.is_action:
-                step = self._layout.cut(step, _MAX_LINES)
+                step = self._layout.cut(step, self._limits.lines)
             names = sorted(shown.targets)
             if not step:
                 continue
@@ -96,7 +129,7 @@ class ChangeText:
             elif names != task.targets:
                 step = self._layout.with_note(step, f"on {self._layout.names(names, 1)}")
             lines += step
-        return self._layout.cut(lines, _MAX_LINES) if task.is_action else lines
+        return self._layout.cut(lines, self._limits.lines) if task.is_action else lines
 
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
         layout, outlook = self._layout, group.outlook
@@ -105,15 +138,16 @@ class ChangeText:
             code = _indented([[(line, "")] for line in script])
             return layout.wrap(
                 f"{self._message(group)}{'; the first would run' if group.items else ''}:"
-            ) + layout.cut(code, _MAX_NEW_LINES)
+            ) + layout.cut(code, self._limits.run)
         lines: list[Parts] = []
         if outlook.behind_links or outlook.may_delete:
             lines += layout.wrap(waits, "changed")
         elif group.has_no_diff and (text := self._summary(task, group)):
             lines += layout.wrap(text)
         if group.waits and (cause := group.message.partition(f"{NOT_CHECKED_YET}: ")[2]):
-            cause = without_condition(cause) if task.is_action else cause
-            lines += layout.wrap(f"waits, because now: {plain_lines(cause)[0]}", "changed")
+            cause = plain_lines(cause)[0]
+            cause = _EXIT_CODE.sub("", without_condition(cause)) if task.is_action else cause
+            lines += layout.wrap(f"waits for earlier changes; so far: {cause}", "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
@@ -123,7 +157,7 @@ class ChangeText:
             layout.is_shortened = True
             paths = dict.fromkeys(_ATTRIBUTE.sub("", change.path) for change in changes)
             changes = [Change(path=path, after="") for path in paths]
-        count = layout.allowed(len(changes), _MAX_PATHS)
+        count = layout.allowed(len(changes), self._limits.paths)
         if count < len(changes):  # deletions matter most
             changes = sorted(changes, key=lambda change: change.after is not None)
         for change in changes[:count]:
@@ -139,13 +173,12 @@ class ChangeText:
             return headline(group.outlook, self._differences.name_of) or self._message(group)
         if group.waits:  # often a step that only looks
             return ""
-        is_finding = group.message and not (group.items or group.message.startswith(_COMMANDS))
-        return one_line(f"{group.own_name}: {group.message}" if is_finding else group.own_name)
+        return ": ".join(filter(None, [one_line(group.own_name), _finding(group)]))
 
     def _message(self, group: Difference) -> str:
         """Return what a task says that it does, unless that is just a command's output."""
         if group.items:
-            items = f"for {self._layout.names(group.items, _MAX_PATHS)}"
+            items = f"for {self._layout.names(group.items, self._limits.paths)}"
             if not group.message.startswith(_COMMANDS) or _script_lines(group):
                 return items
             return f"{items}; the first {one_line(group.message)}"
@@ -174,18 +207,22 @@ class ChangeText:
         if body and (is_brief or not has_room):
             self._layout.is_shortened = True
             return [[*head, (f": {pluralize(len(body), 'line')}", "muted")]]
-        count = len(body) if self._for_review else self._layout.allowed(len(body), _MAX_NEW_LINES)
+        count = len(body) if self._for_review else self._layout.allowed(len(body), self._limits.run)
         more: Parts = [(f"and {len(body) - count} more lines", "muted")]
         return [head, *body[:count], *([more] if count < len(body) else [])]
 
     def _both_sides(self, body: list[Parts]) -> list[Parts]:
         """Shorten a diff so that neither its old nor its new lines crowd out the others."""
         runs = [list(run) for _, run in groupby(body, key=lambda line: text_of(line)[0])]
-        first = [text_of(line) for run in runs[:_MAX_LINES] for line in run[:_MAX_LINES]]
+        first = [
+            text_of(line)
+            for run in runs[: self._limits.lines]
+            for line in run[: self._limits.lines]
+        ]
         lines: list[Parts] = []
         for run in runs:
-            is_long = len(body) >= _MAX_LINES
-            count = self._layout.allowed(len(run), _MAX_NEW_LINES) if is_long else len(run)
+            is_long = len(body) >= self._limits.lines
+            count = self._layout.allowed(len(run), self._limits.run) if is_long else len(run)
             lines += [self._short(line, first) for line in run[:count]]
             lines += [[(f"and {len(run) - count} more lines", "muted")]] if run[count:] else []
         return lines
@@ -193,13 +230,13 @@ class ChangeText:
     def _short(self, line: Parts, diff: Sequence[str] = ()) -> Parts:
         """Cut a long line down to the place where it departs from the other side of its diff."""
         text, style = line[0]
-        if len(text) <= _MAX_LINE_CHARS:
+        if len(text) <= self._limits.chars:
             return line
         self._layout.is_shortened = True
         sign, text = text[0], text[1:]
         shared = (_shared_length(text, other[1:]) for other in diff if other[0] != sign)
-        start = max(0, max(shared, default=0) - _MAX_LINE_CHARS // 4)
-        end = start + _MAX_LINE_CHARS - 7
+        start = max(0, max(shared, default=0) - self._limits.chars // 4)
+        end = start + self._limits.chars - 7
         return [
             (f"{sign}{'...' if start else ''}{text[start:end]}{'...' if text[end:] else ''}", style)
         ]
@@ -224,6 +261,14 @@ class ChangeText:
                 ", ".join(paths)
             )
         return self._layout.wrap(text, "error")
+
+
+def _finding(group: Difference) -> str:
+    """Return what a step of a built-in action reports, without a path that its name has."""
+    if group.items or group.message.startswith(_COMMANDS):
+        return ""
+    subject, _, rest = group.message.partition(": ")
+    return one_line(rest if rest and group.own_name.endswith(f" {subject}") else group.message)
 
 
 def _script_lines(group: Difference) -> list[str]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 import textwrap
 from collections.abc import Sequence
 
@@ -11,6 +13,7 @@ from preflight_tui.views.sanitize import plain
 from preflight_tui.views.wording import join_truncated
 
 INDENT = "    "
+_MORE_LINES = re.compile(r" *and (\d{1,9}) more lines")
 _PIPE_WIDTH = 100  # for lists of names only
 
 
@@ -31,6 +34,10 @@ class Layout:
         room = max(20, self._width - len(indent))
         lines = textwrap.wrap(text, room, break_long_words=False, break_on_hyphens=False)
         return [[(indent + line, style)] for line in lines]
+
+    def rows(self, lines: Sequence[Parts]) -> int:
+        """Count the rows that lines take on the terminal, which breaks the long ones."""
+        return sum(max(1, math.ceil(cell_width(text_of(line)) / self._width)) for line in lines)
 
     def room_after(self, line: Parts) -> int:
         return (self._width or _PIPE_WIDTH) - cell_width(text_of(line))
@@ -63,7 +70,8 @@ class Layout:
 
     def cut(self, lines: list[Parts], limit: int) -> list[Parts]:
         limit = self.allowed(len(lines), limit)
-        more = len(lines) - limit
+        notes = (_MORE_LINES.fullmatch(text_of(line)) for line in lines[limit:])
+        more = sum(int(note[1]) if note else 1 for note in notes)  # earlier cuts count too
         return lines[:limit] + (self.wrap(f"and {more} more lines", "muted") if more else [])
 
     def with_note(self, lines: list[Parts], note: str) -> list[Parts]:

@@ -97,6 +97,13 @@ class Problems:
         found = self._problems.values()
         return [each for kind in Kind for each in found if each.kind is kind and each.causes]
 
+    def left_out_groups(self) -> list[tuple[tuple[str, ...], list[str]]]:
+        """Pair each distinct list of left-out tasks with its targets."""
+        groups: dict[tuple[str, ...], list[str]] = {}
+        for target in sorted(self.left_out):
+            groups.setdefault(tuple(self.left_out[target].values()), []).append(target)
+        return list(groups.items())
+
     def kinds_of(self, target: str) -> set[Kind]:
         return self._kinds.get(target, set())
 

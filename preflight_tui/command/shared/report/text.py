@@ -21,6 +21,7 @@ _MAX_CAUSES = 4  # of one problem
 _MAX_CAUSE_LINES = 24
 _MAX_OUTPUTS = 2  # of one cause
 _MAX_NAMES = 30
+_FLEET_CHANGE_ROWS = 12  # of the report of one change on many machines, without its problems
 _CANCELS = {"timeout": "Timed out", "fail_fast": "Stopped at the first failure"}
 
 
@@ -42,21 +43,31 @@ def report_lines(
         trouble += problem_lines(problem, layout, shows_output=shows_output)
         trouble += _left_out(problem, results, layout)
     trouble += _halt(results, layout)
-    lines: list[Parts] = []
-    for section in ([] if results.is_command else changes.lines(), trouble):
-        lines += [*section, []] if section else []
 
     totals = totals_text(results, end)
+    closing: list[Parts] = []
     for text in (
         re.split(r"(?<=[:.]) (?=\d+ machine)", totals) if 0 < width < len(totals) else [totals]
     ):
-        lines += layout.wrap(text, "bold", indent="")
+        closing += layout.wrap(text, "bold", indent="")
+    step = next_step(results, end, invocation)
+    advice: list[Parts] = [[(f"{step.label}: ", ""), (step.command, "command")]] if step else []
+
+    if results.is_command:
+        changed = []
+    elif width and changes.is_one_for_a_fleet and not for_review:
+        others = layout.rows(closing + advice) + 2  # an empty line, and "Details"
+        changed = changes.lines_within(_FLEET_CHANGE_ROWS - others)
+    else:
+        changed = changes.lines()
+    lines: list[Parts] = []
+    for section in (changed, trouble):
+        lines += [*section, []] if section else []
+    lines += closing
     if layout.is_shortened or (shows_output and results.problems.hides_output):
         replay = typed(["replay", end.run_id, "-v"])
         lines.append([("Details: add -v" if results.is_check else f"Details: {replay}", "muted")])
-    if step := next_step(results, end, invocation):
-        lines.append([(f"{step.label}: ", ""), (step.command, "command")])
-    return lines
+    return lines + advice
 
 
 def warning_lines(warning: RunWarning, layout: Layout) -> list[Parts]:

@@ -55,7 +55,7 @@ def test_item_changes_belong_to_their_task():
 def test_a_command_is_never_shown_as_no_change():
     differences = differences_from(task_finished("a", message="would run reboot"))
     assert differences.groups()[0].has_no_diff
-    assert "would run reboot" in markdown("site", differences)
+    assert markdown("site", differences).endswith(" on a\n\n```\nwould run reboot\n```\n")
 
 
 def test_only_selected_changes_are_approved():

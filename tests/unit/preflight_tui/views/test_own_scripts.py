@@ -17,6 +17,7 @@ from preflight.events import (
 from preflight.project import actions
 from preflight_tui.views.own_scripts import OwnScripts, describe_file
 from preflight_tui.views.reasons import explain
+from preflight_tui.views.script_listing import ScriptListing
 
 
 def shown(event, uses="preflight/linux-app"):
@@ -63,6 +64,14 @@ def test_an_installed_script_shows_only_the_users_values():
     assert edited.before.startswith("(another version of the script)")
     settings = Change(path="/etc/preflight/apps/a/next/environment", after="export A=1\n" * 30)
     assert describe_file(settings) == settings
+
+
+def test_a_listing_keeps_all_params_and_each_script_once():
+    params = 'script:\n  one\n\n  two\nargs: ["-c","one\\n\\ntwo\\n","\\***"]\ncwd: /'
+    labelled, script = ScriptListing().of_step(Outlook(details=[params])).details
+    label, text = script.split(":\n")
+    assert labelled == f'script: {label}\nargs: ["-c",{label},"\\***"]\ncwd: /'
+    assert text == "  one\n\n  two"
 
 
 def test_every_code_has_words():

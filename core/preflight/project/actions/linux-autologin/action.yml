@@ -69,7 +69,7 @@ tasks:
             END { if (!added) { print ENVIRON["section"]; add() } }
           ')
           if [ "$1" != set ]; then
-            [ "$wanted" != "$(want)" ] || { echo "$file has it"; exit 0; }
+            [ "$wanted" != "$(want)" ] || { echo "$file enables autologin"; exit 0; }
             echo "$file: $LOGIN_USER is to be signed in"
             exit 1
           fi
@@ -78,7 +78,7 @@ tasks:
           [ ! -e "$file" ] || cp -p "$file" "$file.new" || exit 2
           printf '%s\n' "$wanted" >"$file.new" && mv "$file.new" "$file" || exit 2
           [ -n "$manager" ] || systemctl daemon-reload
-          echo "$file has it"
+          echo "$file enables autologin"
         - sh
         - look
       args: [-c, *login, sh, set]

@@ -58,7 +58,7 @@ tasks:
         - -c
         - |
           id -u -- "$ACCOUNT" 2>/dev/null && exit
-          echo "there is no account $ACCOUNT, so no page will appear: check username" >&2
+          echo "there is no account $ACCOUNT: unless a task creates it, check username" >&2
           exit 1
 
   # A later task may write it.

@@ -171,7 +171,7 @@ tasks:
           fi
           journal=$git_dir/preflight-journal note=
           "$1"
-          echo "$SYNC_DEST: is at $wanted$note"
+          echo "$SYNC_DEST: is at commit $wanted$note"
         - sh
         - check
       args: [-c, *script, sh, apply]

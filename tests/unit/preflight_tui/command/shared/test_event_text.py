@@ -445,6 +445,20 @@ def test_activity_names_what_is_still_running() -> None:
     )
 
 
+def test_a_target_without_a_slot_is_not_said_to_be_connecting() -> None:
+    view = TextView(lambda _line: None)
+    view(replace(started(), concurrency=2))
+    for name in "abc":
+        view(TargetStarted(ts=TS, target=name, transport="ssh"))
+    assert view.activity.describe() == "connecting on a, b, c"
+    for name in "ab":
+        view(TargetReady(target=name, info=TargetInfo()))
+        view(TaskStarted(target=name, task="t", name="Films", module="m", index=0, phase="apply"))
+    assert view.activity.describe() == "Films on a, b; waiting for a turn on c"
+    view(TargetFinished(ts=TS, target="a", status="ok", counts=Counts()))
+    assert view.activity.describe() == "Films on b; connecting on c"
+
+
 def test_the_summary_lists_a_repeated_verdict_once() -> None:
     verdict = HealthChecked(ts=TS, target="web", phase="soak", verdict="unknown", reason="off")
     other = replace(verdict, target="hall")

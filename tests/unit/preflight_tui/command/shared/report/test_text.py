@@ -1,6 +1,11 @@
 """The report for fleets and events that are too costly to produce with a real run."""
 
+from pathlib import Path
+
+import pytest
+
 from preflight.events import (
+    CancelRequested,
     Change,
     Counts,
     HealthChecked,
@@ -15,6 +20,8 @@ from preflight.events import (
     TaskFinished,
 )
 from preflight.plan.review import NOT_CHECKED_YET
+from preflight.request import Request
+from preflight_tui.command.shared.report.next_command import Invocation
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.views.markdown import MAX_CHARS, markdown
@@ -23,9 +30,9 @@ from preflight_tui.views.parts import text_of
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
 
 
-def collect(targets, events, *, in_full=False):
+def collect(targets, events, *, in_full=False, mode="check"):
     results = Results(in_full=in_full)
-    results(RunStarted(mode="check", playbook="p", path="p.yml", targets=targets, version=""))
+    results(RunStarted(mode=mode, playbook="p", path="p.yml", targets=targets, version=""))
     for event in events:
         results(event)
     for target in targets:
@@ -36,6 +43,15 @@ def collect(targets, events, *, in_full=False):
 def report(results):
     end = RunFinished(status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=0)
     return [text_of(line) for line in report_lines(results, end, None, width=80)]
+
+
+def report_with_advice(results, exit_code=0, **settings):
+    request = Request(playbook=Path("p.yml"), settings=settings)
+    end = RunFinished(
+        run_id="ID", status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=exit_code
+    )
+    lines = report_lines(results, end, Invocation(request, Path(), str), width=80)
+    return [text_of(line) for line in lines]
 
 
 def changed(target, after, task="Page"):
@@ -56,6 +72,33 @@ def test_one_change_on_200_machines_keeps_and_shows_one_diff():
         "200 changes to make: 200 machines would change. Nothing was changed.",
         "Details: add -v",
     ]
+
+
+@pytest.mark.parametrize("targets", [FLEET, FLEET[::2]])
+@pytest.mark.parametrize("line", ["{}\n", "{}" + "x" * 300 + "\n", "{}\nsame\n"])
+@pytest.mark.parametrize("files", [1, 9])
+def test_a_long_change_on_200_machines_takes_12_rows(targets, line, files):
+    before, after = (line.format(word) * 30 for word in ("old", "new"))
+    changes = [Change(path=f"/{n}", before=before, after=after) for n in range(files)]
+    events = [TaskFinished(target=n, task="t", status="changed", changes=changes) for n in targets]
+    lines = report_with_advice(collect(FLEET, events))
+    assert len(lines) <= 12
+    assert max(map(len, lines)) <= 80
+    assert {"    -old", "    +new"} <= {line[:8] for line in lines}
+    assert lines[-2:] == ["Details: add -v", "Next: preflight apply p.yml"]
+
+
+def test_after_a_failed_health_check_the_next_command_can_deliver_a_fix():
+    unhealthy = HealthChecked(target="a", phase="after", verdict="unhealthy", reason="dark")
+    for changes, command in (([changed("a", "bad")], "retry ID"), ([], "apply p.yml")):
+        results = collect(["a"], [*changes, unhealthy], mode="apply")
+        assert report_with_advice(results, 1)[-1] == f"Next, after a fix: preflight {command}"
+
+
+def test_after_a_timeout_the_next_command_has_more_time():
+    results = collect(["a"], [CancelRequested(path="", by="timeout")], mode="apply")
+    advice = report_with_advice(results, 1, timeout=40)[-1]
+    assert advice == "Next, with more time: preflight retry ID --timeout 80s"
 
 
 def test_the_commonest_diff_is_shown_and_deletions_in_the_others_are_counted():
@@ -92,22 +135,22 @@ def test_a_transferred_file_has_its_size_and_no_digest():
 
 def test_an_action_says_what_it_found_and_why_it_waits():
     actions = [PlannedAction(key=name, name=name, uses="preflight/x") for name in ("Git", "Screen")]
-    step = {"target": "a", "name": "Step", "module": "shell"}
+    step = {"target": "a", "name": "Sync /co", "module": "shell"}
     events = [
         TargetStarted(target="a", transport="local", actions=actions),
-        TaskFinished(task="Git/s", status="changed", message="has local changes", **step),
+        TaskFinished(task="Git/s", status="changed", message="/co: has local changes", **step),
         TaskFinished(
             task="Screen/s",
             status="ignored",
-            error=f"{NOT_CHECKED_YET}: found is false: no desktop",
+            error=f"{NOT_CHECKED_YET}: found is false: no desktop (sh ended with exit code 1)",
             **step,
         ),
     ]
     assert report(collect(["a"], events)) == [
         "~ Git  on a",
-        "    Step: has local changes",
+        "    Sync /co: has local changes",
         "? Screen  on a",
-        "    waits, because now: no desktop",
+        "    waits for earlier changes; so far: no desktop",
         "",
         "1 change to make: 1 machine would change. Nothing was changed.",
     ]
