@@ -52,7 +52,7 @@ class _FailedItems:
         if isinstance(event, ItemFinished):
             output = self._tails.pop((*task, str(event.index)), ())
             if event.status in ("failed", "cancelled") and (event.error or output):
-                heading = f"item {event.label or event.index}: {event.error or event.status}"
+                heading = f"item {plain(event.label) or event.index}: {event.error or event.status}"
                 self._lines.setdefault(task, []).extend([*plain_lines(heading), *output])
         elif event.item:
             tail = self._tails.setdefault((*task, event.item), deque(maxlen=_ITEM_TAIL_LINES))
