@@ -140,6 +140,20 @@ def test_script_does_not_hide_the_failure_of_its_last_program(app):
     write_tree(app.dest, {"server.ps1": failing.encode()})
     app.start("server.ps1")
     app.wait_status(cause="exit code 1")
+    helper = f"Start-Process -NoNewWindow {app.wine.python_exe} 'window.py bridge 150'"
+    write_tree(app.dest, {"start.ps1": f"{helper}; {failing}".encode()})
+    app.start("start.ps1")
+    app.wait_for("bridge has the focus")
+    app.wait_status(phase="windowless")
+
+
+def test_message_box_over_a_window_is_only_logged(app):
+    window = "user32.CreateWindowExW(0, 'STATIC', '', 0x10CF0000, 0, 0, 200, 200, 0, 0, 0, 0)"
+    box = "user32.MessageBoxW(None, 'no COM3', 'Error', 0x10)"
+    program = f"import ctypes; user32 = ctypes.windll.user32; {window}; {box}"
+    app.start(app.wine.python_exe, "-c", program)
+    app.wait_for("it shows a message box: Error: no COM3")
+    app.wait_status(phase="running")
 
 
 def test_server_without_a_window_gets_to_save(app):

@@ -230,7 +230,8 @@ namespace Preflight
                     if (Array.IndexOf(known, id) >= 0 || found.Exists(other => other.Id == id))
                         continue;
                     AppProcess process = new AppProcess(id);
-                    if (process.Name == "")  // it is still being created, or is gone
+                    bool hasTime = process.Created > 0 && process.Created < DateTime.UtcNow.AddDays(1).ToFileTimeUtc();
+                    if (process.Name == "" || !hasTime)  // it is still being created, or is gone
                         process.Close();
                     else
                         found.Add(process);
@@ -735,16 +736,18 @@ function Find-ErrorBox([object[]]$Windows) {
     }
 }
 
-function Write-ErrorBox([object]$Box) {
-    if ($Status.phase -eq 'error-box') {
-        return
+# Log each new error box, even one over a window that works. Keep its short text in a map by handle.
+function Write-ErrorBox([hashtable]$Texts, [object[]]$Windows) {
+    foreach ($window in $Windows) {
+        if (-not $Texts.ContainsKey($window.Handle) -and $window.IsErrorBox()) {
+            $text = $window.ReadMessage()
+            if ($window.IsTaskDialog()) {
+                $text += " $(Read-TaskDialog $window.Handle)"
+            }
+            Write-Log "it shows a message box: $text"
+            $Texts[$window.Handle] = ($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...'
+        }
     }
-    $text = $Box.ReadMessage()
-    if ($Box.IsTaskDialog()) {
-        $text += " $(Read-TaskDialog $Box.Handle)"
-    }
-    Write-Log "it shows an error box: $text"
-    Set-Phase 'error-box' (($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...')
 }
 
 # Bring the largest window to the front while it is new. Once that has worked, it only takes the focus
@@ -837,10 +840,13 @@ function Test-LastStepFailed([object]$Command) {
     $Command.Name -in $Shells -and $Command.LastChild.ExitCode -and -not $Command.LastChild.IsSystemTool
 }
 
-# A batch file has come to a "pause" if it runs no program, or only helpers after its last has failed.
-function Test-BatchAtPause([hashtable]$Run) {
+# Return whether a script has left nothing but a "pause", or only helpers after its last program failed.
+# A window of half the screen is no helper.
+function Test-OnlyHelpers([hashtable]$Run) {
+    $command = $Run.command
     $programs = @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' })
-    if ($Run.living[$Run.command.Id].Name -eq 'cmd' -and (Test-LastStepFailed $Run.command)) {
+    $isAtEnd = if ($command.Ended) { $command.LastChild.Ended -le $command.Ended } else { $command.Name -eq 'cmd' }
+    if ($isAtEnd -and (Test-LastStepFailed $command)) {
         $programs = @($programs | Where-Object { 2 * $_.Area -ge [Preflight.AppWindow]::ScreenArea() })
     }
     -not $programs.Count
@@ -864,7 +870,7 @@ function Find-End([hashtable]$Run) {
             $Run.exhibitEnd = $Run.lastEnd
         }
     }
-    $Run.isDown = $Run.exhibitEnd -or (Test-BatchAtPause $Run)
+    $Run.isDown = $Run.exhibitEnd -or (Test-OnlyHelpers $Run)
     $end = if ($Run.exhibitEnd) { $Run.exhibitEnd } else { $Run.lastEnd }
     if (-not $end.code -and -not $Run.exhibitEnd -and (Test-LastStepFailed $Run.command)) {
         $end = @{ code = $Run.command.LastChild.ExitCode; time = $end.time }
@@ -882,6 +888,7 @@ function Find-End([hashtable]$Run) {
 function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
     $run = @{ command = $Command; living = $Living; lastEnd = @{ code = 0; time = Get-Clock } }
     $focus = @{}
+    $boxTexts = @{}
     $probeDue = 0
     while (-not (Test-NewRequest)) {
         Add-NewProcess $Living
@@ -902,7 +909,9 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
         }
         Update-Focus $focus $windows
         $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
-        if ($box = Find-ErrorBox $windows) { Write-ErrorBox $box }
+        $box = Find-ErrorBox $windows
+        Write-ErrorBox $boxTexts $windows
+        if ($box) { Set-Phase 'error-box' $boxTexts[$box.Handle] }
         elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
         else { Set-Phase 'windowless' }
     }
