@@ -53,8 +53,12 @@ def _brief(run: PastRun) -> list[str]:
     started, finished = run.started, run.finished
     if started is None:
         return [run.run_id, "", "", "", _unfinished_status(run)]
-    mode = "health" if started.health_only else "retry" if started.retry_of else started.mode
-    mode = "exec" if run.is_script and started.playbook.startswith("!") else mode
+    if run.is_script and started.playbook.startswith("!"):
+        mode = "exec"
+    elif started.health_only:
+        mode = "health"
+    else:
+        mode = "retry" if started.retry_of else started.mode
     result = _outcome(finished) if finished else _unfinished_status(run)
     if finished and finished.tasks.changed and mode != "exec":
         result += "; found changes" if started.mode == "check" else "; made changes"

@@ -127,7 +127,9 @@ class TerminalView:
 
     def _progress(self, now: float) -> Parts:
         results, run = self._results, self._results.run
-        verb = "Checking" if results.is_check else "Running" if results.is_command else "Applying"
+        verb = "Running" if results.is_command else "Applying"
+        if results.is_check:
+            verb = "Checking"
         facts = [f"{len(results.statuses)} of {pluralize(len(run.targets), 'machine')} done"]
         if results.cancelled_by:
             verb = "Cancelling"
