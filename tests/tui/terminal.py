@@ -342,7 +342,10 @@ class Pty:
             return self.process.poll() is not None
 
         until(ended, lambda: f"still running: {self.data[-500:]!r}")
-        self.read()
+        size = -1
+        while size != len(self.data):  # one read returns at most 4 kB of what is left
+            size = len(self.data)
+            self.read()
         assert b"Exception ignored" not in self.data  # the console would paint over this
         return self.process.returncode
 
