@@ -20,14 +20,15 @@ def test_check_apply_and_retry_each_log_in_for_the_task_alone(server, tmp_path):
     machine.write("C:/Server/player/a.exe", b"build")
     copy = {"sync": {"remote_src": "C:/Share/player", "dest": "C:/Exhibit"}}
     write_project(tmp_path, server)
-    probe = {"check_script": "[IO.Directory]::Exists('C:/Share')", "script": "throw 'connected'"}
+    probe = {"directory": {"path": "C:/Share/player", "ensure": "absent"}}  # changes if connected
     copy |= yaml.safe_load(SHARE_LOGIN)
-    site.playbook(copy, {"powershell": probe}, vars={"nas_password": PASSWORD})
+    site.playbook(copy, probe, vars={"nas_password": PASSWORD})
 
     assert "the server has no share of this name" in site.apply(code=1)
     machine["shares"] = ACCOUNTS
     assert PASSWORD not in site.run("retry", "--verbose")
     assert machine.path("C:/Exhibit/a.exe").read_bytes() == b"build"
+    assert machine.path("C:/Server/player/a.exe").exists()
     assert "would change" not in site.run("check", "site.yml")
     assert len(machine["share_logins"]["attempts"]) == 3
 
@@ -50,11 +51,16 @@ async def test_logs_in_once_per_agent_and_tries_a_wrong_password_once(server):
                 await target.call(ECHO, {}, become=right)
             assert server.machine.path("C:/Share").is_symlink()
         assert not server.machine.path("C:/Share").is_symlink()
+        async with target.using_shares():  # a program that knows the path by itself
+            await target.exec("exit 0")
+            assert server.machine.path("C:/Share").is_symlink()
+        assert not server.machine.path("C:/Share").is_symlink()
         await target.call(ECHO, {"path": r"\\NAS\builds\setup.exe"})  # a later task without become
         assert server.machine.path("C:/Share").is_symlink()
     assert not server.machine.path("C:/Share").is_symlink()
-    first, second, third, fourth = server.machine["share_logins"]["attempts"]
-    assert first == second != third == fourth
+    first, second, third, *later = server.machine["share_logins"]["attempts"]
+    assert first == second != third
+    assert later == [third, third]
 
 
 def test_another_user_does_not_inherit_the_share():

@@ -12,6 +12,9 @@ from preflight.targets.windows.session import NotDeliveredError, Session
 
 _log = logging.getLogger(__name__)
 
+# The request of a script or a program, which can open a path that its task does not name.
+ANY_PATH = object()
+
 _WRONG_LOGIN = (86, 1326)
 _HINTS = {
     5: "the account may not use this share",

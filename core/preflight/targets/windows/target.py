@@ -35,7 +35,7 @@ from preflight.targets.windows.files import get, put, put_parts
 from preflight.targets.windows.frames import chunks
 from preflight.targets.windows.link import OpenLink
 from preflight.targets.windows.session import CLOSE_S, NotDeliveredError, Session
-from preflight.targets.windows.shares import connect_share, disconnect_share, names_server
+from preflight.targets.windows.shares import ANY_PATH, connect_share, disconnect_share, names_server
 
 T = TypeVar("T")
 
@@ -94,10 +94,10 @@ class WindowsTarget:
             await self._disconnect_shares()
 
     async def _reconnect_shares(self, request: object, own: Become | None) -> None:
-        """Connect an earlier task's share again for a request that names its server."""
+        """Connect an earlier task's share again for a request that may use it."""
         for login in reversed(list(self._share_logins.values())):
             has_own_login = own is not None and names_server(own.share, login)
-            if not has_own_login and names_server(request, login):
+            if not has_own_login and (request is ANY_PATH or names_server(request, login)):
                 with suppress(TargetError, NotDeliveredError):  # the request may not need it
                     await self._session(login)
 
@@ -152,7 +152,7 @@ class WindowsTarget:
 
         started = time.monotonic()
         try:
-            code = await self._with_session(become, attempt, (request, stdin))
+            code = await self._with_session(become, attempt, ANY_PATH)
         finally:
             out.close()
             err.close()
