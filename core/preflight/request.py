@@ -123,6 +123,15 @@ def load_request(run_folder: Path) -> Request:
     return request
 
 
+def stored_overrides(run_folder: Path) -> Sequence[str]:
+    """Return the ``-e`` arguments of a past run, even if it can no longer be retried."""
+    try:
+        stored = (run_folder / REQUEST_NAME).read_bytes()
+        return msgspec.json.decode(stored, type=Request, dec_hook=_decode_path).overrides
+    except (OSError, UnicodeDecodeError, msgspec.DecodeError):
+        return ()
+
+
 def reviewed_request(request: Request, review: Review) -> Request:
     """Turn the request of a check into one that applies the approved changes."""
     return msgspec.structs.replace(

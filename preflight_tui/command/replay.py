@@ -26,7 +26,7 @@ def run(args: Namespace) -> int:
     from preflight_tui.command.shared.event_output import print_record
 
     with past_run.record.open("rb") as file:
-        print_record(file, args)
+        print_record(file, args, past_run)
     if past_run.finished is None:
         print("the record ends here: the run is in progress or was interrupted", file=sys.stderr)
         return 1

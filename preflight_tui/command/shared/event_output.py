@@ -15,11 +15,13 @@ from preflight.errors import EXIT_BUG
 from preflight.events import Event, RunFinished, decode, encode
 from preflight.events.bus import Sink
 from preflight.events.history import PastRun
+from preflight.request import stored_overrides
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.system.terminal import supports_fullscreen
 from preflight_tui.command.shared.event_text import TextView
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.report.next_command import Invocation
+from preflight_tui.command.shared.secret_vars import hiding_plain_secrets
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal_text import TerminalView
 
@@ -108,9 +110,9 @@ def _is_watched() -> bool:
     return sys.stdout.isatty() and can_redraw and not os.environ.get("CI")
 
 
-def print_record(lines: Iterable[bytes], args: Namespace) -> int:
+def print_record(lines: Iterable[bytes], args: Namespace, run: PastRun | None = None) -> int:
     """Print the events of a run record, skipping lines that cannot be decoded."""
-    sink = sink_for(args, sys.stdout, is_replay=True)
+    sink = _sink_for_record(run, args, is_replay=True)
     for event in _events(lines):
         sink(event)
     return 0
@@ -125,7 +127,7 @@ def follow(run: PastRun, args: Namespace) -> int:
 
 
 async def _follow(run: PastRun, args: Namespace) -> int:
-    sink = sink_for(args, sys.stdout)
+    sink = _sink_for_record(run, args, is_replay=False)
     try:
         link = await LinkClient.connect(run.folder)
     except LinkError:
@@ -146,6 +148,14 @@ async def _follow(run: PastRun, args: Namespace) -> int:
         await link.close()
     print_error("the run's engine has exited")
     return EXIT_BUG
+
+
+def _sink_for_record(run: PastRun | None, args: Namespace, *, is_replay: bool) -> Sink:
+    """Return a sink that hides what the run's own output hid."""
+    sink = sink_for(args, sys.stdout, is_replay=is_replay)
+    if run is None or args.output == "json":
+        return sink
+    return hiding_plain_secrets(sink, stored_overrides(run.folder))
 
 
 def _events(lines: Iterable[bytes]) -> Iterator[Event]:

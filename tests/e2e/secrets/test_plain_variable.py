@@ -15,3 +15,8 @@ def test_report_hides_it(tmp_path, output):
     assert "refused" in result.out
     assert "Tok55512" not in result.out + result.err
     assert "use --secret-var" in result.err
+
+    (tmp_path / "site.yml").unlink()
+    replayed = preflight(tmp_path, "replay", "-v", "--output", output)
+    assert "refused" in replayed.out
+    assert "Tok55512" not in replayed.out + replayed.err
