@@ -89,7 +89,7 @@ _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "drifted": lambda status: status.needs_apply,
     "unknown": lambda status: status.uncertainties or status.verdict == "unknown",
     "restart": lambda status: status.history.restart_cause,
-    "running": lambda status: status.active_run,
+    "running": lambda status: status.active_run or state_of(status) is State.RUNNING,
     "failed": lambda status: _ended_as(status, "failed", "refused", "unfinished"),
     "changed": lambda status: status.last_result and status.last_result.changed,
     "unreachable": lambda status: status.reachable is False or _ended_as(status, "unreachable"),
@@ -132,7 +132,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     state, rollouts = state_of(status), (status.assessment or Assessment()).in_rollout
     if status.active_run_waits is not None and state is State.PAUSED:
         return [f"the rollout {describe_wait(status.active_run_waits)}"]
-    if state is State.RUNNING:
+    if state is State.RUNNING and status.active_run:
         result = status.last_result
         if result is None or result.run_id != status.active_run:
             return []

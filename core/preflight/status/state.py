@@ -46,6 +46,10 @@ def _has_failed(status: TargetStatus) -> bool:
     return result.status in ("failed", "unfinished")
 
 
+def _is_watched_by_a_rollout(status: TargetStatus) -> bool:
+    return status.assessment is not None and any(status.assessment.in_rollout.values())
+
+
 def _is_pending(status: TargetStatus) -> bool:
     return bool(status.needs_apply or status.history.restart_cause)
 
@@ -66,6 +70,7 @@ _RULES: Sequence[tuple[State, Callable[[TargetStatus], bool]]] = (
     (State.RUNNING, lambda status: bool(status.active_run)),
     (State.FAILED, _has_failed),
     (State.LOADING, lambda status: status.assessment is None),
+    (State.RUNNING, _is_watched_by_a_rollout),
     (State.PENDING, _is_pending),
     (State.UNKNOWN, _cannot_tell),
     (State.UNCHECKED, lambda status: status.pending is None or status.contact is None),

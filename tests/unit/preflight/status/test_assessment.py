@@ -251,6 +251,7 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site, monkeypatc
     for module in ("assessment", "targets"):
         monkeypatch.setattr(f"preflight.status.{module}.is_listening", lambda _: True)
     assert reason_for(await site.status("first"), 0) == "got site.yml, whose rollout goes on"
+    assert state_of(await site.status("first")) == "running"
     assert reason_for(await site.status("second"), 0) == "waits for its wave of site.yml"
 
 
