@@ -18,8 +18,6 @@ from preflight.events import (
     TargetCounts,
     TargetInfo,
 )
-from preflight.events.history import PastRun
-from preflight.events.last_seen import Sighting
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory
 from preflight.plugins.descriptors import Descriptor, LastStart
@@ -29,6 +27,8 @@ from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
 from preflight.project.inventory.variable_files import Layer
 from preflight.project.rollout import RolloutOptions
+from preflight.records.last_seen import Sighting
+from preflight.records.run_folders import PastRun
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import KnownRun

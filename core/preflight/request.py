@@ -17,7 +17,6 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.events import decode
-from preflight.events.history import PastRun
 from preflight.plan.completed_tasks import (
     Retry,
     changed_items,
@@ -38,6 +37,7 @@ from preflight.project.parsing.text_file import read_limited
 from preflight.project.playbook.ad_hoc import NOT_KEPT
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder
+from preflight.records.run_folders import PastRun
 from preflight.run.scheduling.concurrent_runs import IfBusy
 from preflight.system.atomic import atomic_write
 

@@ -9,9 +9,9 @@ from ipaddress import IPv4Address
 
 import msgspec
 
-from preflight.events.last_seen import Sighting, read_last_seen
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
+from preflight.records.last_seen import Sighting, read_last_seen
 
 DEFAULT_BROADCAST = "255.255.255.255"
 _DEFAULT_PORT = 9

@@ -34,8 +34,8 @@ _log = logging.getLogger(__name__)
 def dispatch(argv: list[str], prog: str) -> int:
     """Parse ``argv``, run the command, and return its exit code."""
     args = parse(argv, prog)
-    from preflight.events import debug_log  # --help does not need these imports
-    from preflight.events.escaping import escape_controls
+    from preflight import debug_log  # --help does not need these imports
+    from preflight.text import escape_controls
 
     debug_log.configure(debug=args.debug)
     # The arguments are not logged: they may contain secrets that are not known yet.

@@ -9,12 +9,11 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from preflight import __version__
+from preflight import __version__, debug_log
 from preflight.doctor.diagnosis import diagnose
 from preflight.doctor.report import Report, StepResult
 from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import EXIT_CANCELLED, ConfigError
-from preflight.events import debug_log
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, duration

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 from uuid import uuid4
 
 from preflight.events import Diagnostic, Event, RunStarted, TargetFinished
-from preflight.events.history import commands_folder, list_runs
 from preflight.project.inventory.loader import find_project, select
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE, ad_hoc_playbook, implies_windows
+from preflight.records.run_folders import commands_folder, list_runs
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 from preflight.system.terminal import stdin_has_data

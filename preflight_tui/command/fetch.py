@@ -12,9 +12,9 @@ from functools import partial
 from pathlib import Path
 
 from preflight.engine.queries import resolve_hosts, resolve_hosts_for_sudo
-from preflight.events.types import format_bytes
 from preflight.fetch.download import Fetch, Fetched
 from preflight.project.inventory.loader import find_project
+from preflight.text import format_bytes
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,

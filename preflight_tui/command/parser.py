@@ -73,7 +73,7 @@ class Parser(ArgumentParser):
 
     def error(self, message: str) -> NoReturn:
         """Print the message and exit with code 2."""
-        from preflight.events.escaping import escape_controls  # --help does not need this import
+        from preflight.text import escape_controls  # --help does not need this import
 
         self.exit(EXIT_USAGE, f"{self.prog}: {escape_controls(message)} (see {self.prog} --help)\n")
 

@@ -17,8 +17,8 @@ from preflight_tui.command.shared.flags import (
 )
 
 if TYPE_CHECKING:
-    from preflight.events.history import PastRun
     from preflight.plan.completed_tasks import Retry
+    from preflight.records.run_folders import PastRun
 
 
 def add_arguments(parser: ArgumentParser) -> None:

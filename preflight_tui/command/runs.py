@@ -8,9 +8,9 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.events import RunFinished
-from preflight.events.history import PastRun, has_unreadable_runs, list_runs
 from preflight.history.past_runs import demo_folder, project_runs
 from preflight.project.root import project_folder
+from preflight.records.run_folders import PastRun, has_unreadable_runs, list_runs
 from preflight.run.link.protocol import exited_cleanly, is_listening
 from preflight_tui.command.shared.flags import add_output_flags
 from preflight_tui.command.shared.printing import print_error, print_records, print_table

@@ -17,7 +17,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from preflight.errors import EXIT_BUG
-from preflight.events.history import RECORD_NAME
+from preflight.records.run_folders import RECORD_NAME
 from preflight.system.duplex import inherited
 from preflight.system.paths import user_folder
 from preflight.system.signals import HANG_UP, block_sigint

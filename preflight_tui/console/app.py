@@ -15,7 +15,7 @@ from textual.binding import BindingType
 from textual.screen import Screen
 
 from preflight.errors import EXIT_BUG
-from preflight.events.history import RECORD_NAME, read_run
+from preflight.records.run_folders import RECORD_NAME, read_run
 from preflight.run.link.protocol import is_listening
 from preflight_tui.console.actions import cancel
 from preflight_tui.console.actions.jobs import Jobs

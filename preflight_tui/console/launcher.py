@@ -114,7 +114,7 @@ def _run_console(folder: Path | None, args: Sequence[str], answers: dict[str, st
 
 def reopen_hint(folder: Path) -> str:
     """Return the command that opens a run again, with the run's state."""
-    from preflight.events.history import read_run  # lazy, for a fast start
+    from preflight.records.run_folders import read_run  # lazy, for a fast start
 
     with contextlib.suppress(OSError):
         if read_run(folder).finished is not None:

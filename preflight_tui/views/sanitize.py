@@ -12,7 +12,7 @@ from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple, TypeAlias
 
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 
 TAB_CELLS = 4
 

@@ -20,7 +20,7 @@ from preflight.events import (
     TargetStarted,
     TaskFinished,
 )
-from preflight.events.history import commands_folder, runs_folder
+from preflight.records.run_folders import commands_folder, runs_folder
 
 
 def is_script(run: RunStarted) -> bool:

@@ -15,7 +15,7 @@ from pathlib import Path
 from preflight.control import RunControl
 from preflight.events import Line, TaskOutput, encode
 from preflight.events.bus import Bus
-from preflight.events.history import RECORD_NAME
+from preflight.records.run_folders import RECORD_NAME
 from preflight.run.link.server import LinkServer
 from preflight_tui.demo.scenes import SCENES
 

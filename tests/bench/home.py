@@ -19,9 +19,9 @@ from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
-from preflight.events.history import RECORD_NAME, create_run_folder, list_runs
-from preflight.events.last_seen import last_seen_path
 from preflight.history.target_history import summary_path
+from preflight.records.last_seen import last_seen_path
+from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from tests.tui.terminal import PYTHON, Pty
 
 _STARTS, _KEYS, _IDLE_S = 7, 40, 10.0

@@ -21,7 +21,6 @@ sys.path[:0] = [str(ROOT / "core"), str(ROOT / "plugins")]
 
 from preflight.events import Line, TaskOutput  # noqa: E402
 from preflight.events.bus import Bus  # noqa: E402  # needs sys.path
-from preflight.events.history import History  # noqa: E402
 from preflight.plugins.rpc.messages import Notification, Request  # noqa: E402
 from preflight.plugins.rpc.peer import Peer  # noqa: E402
 from preflight.plugins.rpc.state import (  # noqa: E402
@@ -29,6 +28,7 @@ from preflight.plugins.rpc.state import (  # noqa: E402
     StateMachine,
     Violation,
 )
+from preflight.records.run_folders import History  # noqa: E402
 
 MIB = 1024 * 1024
 LIMIT = 64 * MIB

@@ -39,4 +39,4 @@ def long_grace(monkeypatch):
 @pytest.fixture
 def whole_lines(monkeypatch):
     """Never emit an unterminated line, however long its writer pauses."""
-    monkeypatch.setattr("preflight.interfaces.lines.IDLE_POLL_S", 300.0)
+    monkeypatch.setattr("preflight.scripting.lines.IDLE_POLL_S", 300.0)

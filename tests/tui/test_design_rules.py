@@ -33,7 +33,7 @@ def test_no_banned_widget_is_used(path: Path) -> None:
 def test_no_pane_and_no_screen_talks_to_the_engine(path: Path) -> None:
     imported = re.findall(r"^from (preflight[\w.]*)", path.read_text("utf-8"), re.MULTILINE)
     for name in imported:
-        assert name.startswith(("preflight_tui.views", "preflight_tui.", "preflight.events")), name
+        assert name.startswith(("preflight_tui.", "preflight.events", "preflight.records")), name
 
 
 def test_the_views_load_neither_textual_nor_rich() -> None:

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from preflight.events.history import RECORD_NAME
+from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.console.feed.bridge import FULL_BYTES, Bridge
 from preflight_tui.console.feed.feeds import (
     FileFeed,

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from preflight.engine.queries import read_action
-from preflight.events.history import RECORD_NAME
 from preflight.events.masking import MASK
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.project.actions import builtin_actions
+from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.demo.playbook import plugin_folder
 from preflight_tui.views.action_text import snippet

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from preflight.events import decode
-from preflight.events.history import RECORD_NAME
+from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.command.shared.event_text import TextView
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.header import window_title

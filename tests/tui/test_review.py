@@ -19,7 +19,7 @@ from preflight.events import (
     TaskFinished,
     encode,
 )
-from preflight.events.history import RECORD_NAME, create_run_folder
+from preflight.records.run_folders import RECORD_NAME, create_run_folder
 from preflight.request import REQUEST_NAME, read_reviewed
 from preflight.run.scheduling import concurrent_runs
 from preflight_tui.console.interface import Options

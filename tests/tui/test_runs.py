@@ -17,7 +17,7 @@ from preflight.events import (
     TaskFinished,
     encode,
 )
-from preflight.events.history import RECORD_NAME, read_run
+from preflight.records.run_folders import RECORD_NAME, read_run
 from preflight.run.link.protocol import SOCKET_NAME
 from preflight.system import sockets
 from preflight_tui.console.feed.history import with_liveness

@@ -23,7 +23,6 @@ from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
 from preflight.errors import ConfigError, PreflightError, Problem
-from preflight.interfaces.sources import ListFolder
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import texts_in
@@ -33,6 +32,7 @@ from preflight.project.playbook.used_vars import Text, referenced_strings
 from preflight.project.templating.scope import Scope, has_template
 from preflight.project.templating.secret_names import secret_names
 from preflight.run.inputs.task_inputs import SOURCE_PARAM
+from preflight.sources.digests import ListFolder
 from preflight.system import packed
 
 Selection = tuple[Path, frozenset[str]]

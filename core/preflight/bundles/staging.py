@@ -28,7 +28,6 @@ from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, Problem
 from preflight.events.masking.names import is_plaintext_password
-from preflight.interfaces.sources import BUNDLED_LINKS
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
 from preflight.project.nested import texts_in, texts_with_paths
@@ -39,6 +38,7 @@ from preflight.project.root import CONFIG_NAME, project_of
 from preflight.secrets.hosts import without_credentials
 from preflight.secrets.usage import secret_files
 from preflight.secrets.vault import Vault
+from preflight.sources.digests import BUNDLED_LINKS
 
 _PARTIAL_FILE = re.compile(
     r"\.(.+-(windows|linux|darwin)(-\w+)?\.zip|preflight\.pyz|apply\.cmd)\.\d+"

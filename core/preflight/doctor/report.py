@@ -12,10 +12,10 @@ import msgspec
 from preflight.errors import PreflightError, TargetError
 from preflight.events import TargetInfo
 from preflight.events.masking import Secrets
-from preflight.interfaces import antivirus
 from preflight.interfaces.target import STOP_TIMEOUT_S
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host
+from preflight.scripting import antivirus
 from preflight.system.cancellation import run_shielded
 
 Status = Literal["ok", "warning", "failed", "skipped", "cancelled"]

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
     from preflight.engine.preparation import Prepared, prepare
     from preflight.engine.run_config import ModuleSet
-    from preflight.events.history import new_run_id
+    from preflight.records.run_folders import new_run_id
 
 __all__ = ["Engine", "ModuleSet", "Prepared", "new_run_id", "prepare", "version"]
 
@@ -38,7 +38,7 @@ _LAZY_EXPORTS = {
     "Engine": "preflight.engine.lifecycle",
     "ModuleSet": "preflight.engine.run_config",
     "Prepared": "preflight.engine.preparation",
-    "new_run_id": "preflight.events.history",
+    "new_run_id": "preflight.records.run_folders",
     "prepare": "preflight.engine.preparation",
 }
 

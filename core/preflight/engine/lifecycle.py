@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from preflight import __version__
+from preflight import __version__, debug_log
 from preflight.control import RunControl
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
@@ -26,18 +26,8 @@ from preflight.engine.run_config import (
     task_definitions,
 )
 from preflight.errors import ConfigError
-from preflight.events import Event, debug_log
+from preflight.events import Event
 from preflight.events.bus import Bus, Sink
-from preflight.events.history import (
-    History,
-    create_run_folder,
-    is_script_in,
-    list_runs,
-    prune,
-    record_order,
-    runs_folder,
-)
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.history.past_checks import with_past_checks
 from preflight.history.target_history import summarize_runs
 from preflight.plan.secrets import login_secrets
@@ -47,6 +37,16 @@ from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.plugins.launch import RunData
 from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
+from preflight.records.last_seen import LastSeenRecorder
+from preflight.records.run_folders import (
+    History,
+    create_run_folder,
+    is_script_in,
+    list_runs,
+    prune,
+    record_order,
+    runs_folder,
+)
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer

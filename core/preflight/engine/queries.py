@@ -11,7 +11,6 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError, PreflightError, TargetOfflineError, TargetUnreachable
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.events.masking import Secrets
 from preflight.interfaces.target import Target
 from preflight.modules import BUILTINS, RESERVED
@@ -36,6 +35,7 @@ from preflight.project.playbook.loader import load_action
 from preflight.project.playbook.raw import RawAction
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.run.target.custom_facts import Commands, collect_facts
 from preflight.secrets.hosts import resolve_credentials, without_credentials
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides

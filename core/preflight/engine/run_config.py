@@ -19,7 +19,6 @@ from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
 from preflight.interfaces.effects import GuardPath, Touch
 from preflight.interfaces.module import Args, Module, Requirements, TaskContext
-from preflight.interfaces.sources import DIGESTS, source_digest
 from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.by_runtime import WITH_DEVICES
@@ -40,6 +39,7 @@ from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.secrets.vault import Vault
+from preflight.sources.digests import DIGESTS, source_digest
 from preflight.targets import make_target
 
 if TYPE_CHECKING:

@@ -10,17 +10,9 @@ from typing import Literal, TypeAlias, TypeVar, cast, get_origin
 
 import msgspec
 
-from preflight.events import (
-    Diagnostic,
-    Event,
-    Line,
-    PluginStderr,
-    Stream,
-    TaskFinished,
-    TaskOutput,
-    debug_log,
-)
+from preflight.events import Diagnostic, Event, Line, PluginStderr, Stream, TaskFinished, TaskOutput
 from preflight.events.masking import Secrets, StreamMasker
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.events.types import timestamp
 from preflight.system.clocks import monotonic_s
 
@@ -64,7 +56,7 @@ class Bus:
     def hide(self, secret: str) -> None:
         """Mask ``secret``, including its encoded and quoted forms, in all future events."""
         self._secrets.add(secret)
-        debug_log.hide(secret)
+        PROCESS_SECRETS.hide(secret)
 
     def mask(self, text: str, stream: Hashable = None) -> str:
         """Mask secrets in ``text``, including one that began earlier in the same ``stream``."""

@@ -8,6 +8,8 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from preflight.text import format_bytes
+
 RECORD_FORMAT = 3
 
 Stream: TypeAlias = Literal["out", "err", "plugin"]
@@ -178,14 +180,6 @@ class TransferProgress(Event, frozen=True, kw_only=True, tag="transfer_progress"
         minutes, seconds = divmod(self.remaining_s, 60)
         left = f"{minutes // 60}:{minutes % 60:02}:{seconds:02}".removeprefix("0:")
         return f"{amount}, {format_bytes(self.bytes_per_s)}/s, {left} left"
-
-
-def format_bytes(size: int) -> str:
-    """Return a size in decimal units, such as ``1.5 MB``."""
-    for unit, factor in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)):
-        if size >= factor:
-            return f"{size / factor:.1f} {unit}"
-    return f"{size} B"
 
 
 class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -11,13 +11,13 @@ import msgspec
 
 from preflight.engine.queries import connect, mask_credentials
 from preflight.errors import PreflightError, Reason, TargetError
-from preflight.events.last_seen import LastSeenRecorder
-from preflight.events.types import format_bytes
 from preflight.fetch.destination import Destination
 from preflight.fetch.listing import RemoteFile, list_files
 from preflight.interfaces.target import Become, Target
 from preflight.project.inventory.hosts import Host
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.system.cancellation import unwrap_exception_group
+from preflight.text import format_bytes
 
 _MAX_GROWTH_BYTES = 1024 * 1024
 """How far a copy follows a growing file. A log may grow faster than the line can carry it."""

@@ -7,9 +7,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from preflight.events import Verdict
-from preflight.events.history import list_runs
 from preflight.history.target_history import TargetHistory, playbook_name, summarize_runs
 from preflight.plan.planner import TargetPlan
+from preflight.records.run_folders import list_runs
 
 
 def with_past_checks(plans: list[TargetPlan], project: Path, playbook: Path) -> list[TargetPlan]:

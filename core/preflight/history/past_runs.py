@@ -14,8 +14,15 @@ from pathlib import Path
 from msgspec import structs
 
 from preflight.errors import ConfigError
-from preflight.events.history import RECORD_NAME, PastRun, is_pass, list_runs, read_run, runs_folder
 from preflight.project.root import CONFIG_NAME, project_folder
+from preflight.records.run_folders import (
+    RECORD_NAME,
+    PastRun,
+    is_pass,
+    list_runs,
+    read_run,
+    runs_folder,
+)
 from preflight.system.paths import user_folder
 
 LAST = "last"

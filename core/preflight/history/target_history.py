@@ -29,7 +29,6 @@ from preflight.events import (
     Verdict,
     decode,
 )
-from preflight.events.history import PastRun, RecordReader, is_pass
 from preflight.events.types import timestamp
 from preflight.history.evidence import (
     WITHHELD,
@@ -42,6 +41,7 @@ from preflight.history.evidence import (
     summarize_error,
     with_plugin,
 )
+from preflight.records.run_folders import PastRun, RecordReader, is_pass
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 

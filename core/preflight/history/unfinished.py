@@ -8,8 +8,8 @@ from pathlib import Path
 
 from preflight.errors import ConfigError, Reason
 from preflight.events import Event, TargetStarted, TaskFinished, decode
-from preflight.events.history import PastRun, is_pass
 from preflight.plan.completed_tasks import covers, done_tasks
+from preflight.records.run_folders import PastRun, is_pass
 from preflight.request import load_request
 from preflight.run.link.protocol import is_listening
 

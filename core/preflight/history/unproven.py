@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 from preflight.errors import ConfigError
 from preflight.events import RunStarted, decode
-from preflight.events.history import PastRun, list_runs
 from preflight.history.target_history import playbook_name
 from preflight.plan.waves import RolloutOutcome
+from preflight.records.run_folders import PastRun, list_runs
 from preflight.request import load_request
 
 

@@ -75,8 +75,17 @@ from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
-from preflight.interfaces.sources import file_digest
 from preflight.modules.support.apps.launcher import AppName
+from preflight.modules.support.archives.reading import (
+    Index,
+    Member,
+    Unpack,
+    load_index,
+    read_archive,
+    save_index,
+    split_name,
+    with_parents,
+)
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
@@ -102,16 +111,6 @@ from preflight.modules.support.params import (
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import NEED, expect
 from preflight.modules.support.target_files import inspect_path, remote_content
-from preflight.modules.support.transfer.archives import (
-    Index,
-    Member,
-    Unpack,
-    load_index,
-    read_archive,
-    save_index,
-    split_name,
-    with_parents,
-)
 from preflight.modules.support.transfer.deletion import (
     deletion_claims,
     expect_absolute,
@@ -132,6 +131,7 @@ from preflight.modules.support.transfer.tree import (
 )
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.sync import expect_apart, is_controller
+from preflight.sources.digests import file_digest
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 

@@ -109,7 +109,7 @@ from preflight.modules.support.target_files import (
 )
 from preflight.modules.support.transfer.scratch import shared_scratch
 from preflight.modules.support.transfer.staging import folders_of, staged_name
-from preflight.modules.support.transfer.urls import display_url, parse_url
+from preflight.modules.support.web.urls import display_url, parse_url
 from preflight.project.settings import Duration, parse_duration
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)

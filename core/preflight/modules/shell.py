@@ -73,7 +73,6 @@ from preflight.events import Change
 from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.interfaces.posix import IS_MISSING
 from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.modules.support.builtin import Builtin
@@ -98,6 +97,7 @@ from preflight.modules.support.trial import Machine, Trial
 from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec
+from preflight.scripting.posix import IS_MISSING
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60

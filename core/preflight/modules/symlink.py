@@ -29,7 +29,6 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
-from preflight.interfaces.posix import IS_MISSING
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, changed
@@ -58,6 +57,7 @@ from preflight.modules.support.script_output import assign, padded
 from preflight.modules.support.transfer.links import REPLACE_LINK
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
+from preflight.scripting.posix import IS_MISSING
 
 _INSPECT = r"""
 if [ -L "$link" ]; then

@@ -15,10 +15,10 @@ import msgspec
 
 from preflight.errors import PreflightError, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import FOLLOW, IS_MISSING
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.plugins.protocol import CopyParams
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
+from preflight.scripting.posix import FOLLOW, IS_MISSING
 from preflight.system import packed
 
 NOT_FOUND = "not_found"

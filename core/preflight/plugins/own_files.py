@@ -11,9 +11,9 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
-from preflight.interfaces.sources import IGNORED_FOLDERS, source_digest
 from preflight.plugins.discovery import FILES_SUFFIX, LOCK_SUFFIX, PREFIX
 from preflight.plugins.exec_errors import SUFFIXES, is_python
+from preflight.sources.digests import IGNORED_FOLDERS, source_digest
 
 _GENERATED = {"__pycache__", ".DS_Store", "Thumbs.db", *IGNORED_FOLDERS}
 _IMPORTERS = ("import_module", "__import__")

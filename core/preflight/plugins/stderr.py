@@ -7,8 +7,8 @@ from collections import deque
 from collections.abc import Callable
 
 from preflight.events import Stream
-from preflight.interfaces.lines import LiveLines
 from preflight.plugins.crash_cause import find_cause
+from preflight.scripting.lines import LiveLines
 from preflight.system.pipe_reader import PipeReader
 
 TAIL_BYTES = 64 * 1024

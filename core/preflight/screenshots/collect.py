@@ -9,7 +9,6 @@ from datetime import UTC, datetime
 
 from preflight.engine.queries import connect, mask_credentials
 from preflight.errors import PreflightError
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.events.masking import truncate
 from preflight.interfaces.target import Become
 from preflight.modules.support.capture import capture
@@ -17,6 +16,7 @@ from preflight.modules.support.capture.images import decode_image
 from preflight.modules.support.capture.measures import blank_colour
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.screenshots.gallery import Gallery, Screenshot
 from preflight.system.cancellation import unwrap_exception_group
 

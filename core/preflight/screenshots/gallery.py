@@ -11,10 +11,10 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError
-from preflight.events.escaping import escape_controls
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory, make_private_directory
+from preflight.text import escape_controls
 
 _SHEET_HEAD = """\
 <!doctype html>

@@ -7,7 +7,7 @@ from typing import cast
 
 import msgspec
 
-from preflight.events import debug_log
+from preflight import debug_log
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host, Jump
 from preflight.project.templating.scope import REFERENCE

@@ -10,8 +10,8 @@ from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
 
+from preflight import debug_log
 from preflight.errors import ConfigError, PreflightError
-from preflight.events import debug_log
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE

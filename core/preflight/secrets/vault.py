@@ -7,8 +7,8 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
+from preflight import debug_log
 from preflight.errors import ConfigError, PreflightError
-from preflight.events import debug_log
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.settings import SecretFile, SecretsConfig

@@ -35,7 +35,6 @@ from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError, Problem, Reason
 from preflight.events import Basis
-from preflight.events.history import runs_folder
 from preflight.history.evidence import (
     Attempt,
     Evidence,
@@ -53,6 +52,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
+from preflight.records.run_folders import runs_folder
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.link.protocol import is_listening

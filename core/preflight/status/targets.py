@@ -21,12 +21,12 @@ from preflight.events import (
     decode,
     to_json,
 )
-from preflight.events.history import RECORD_NAME, PastRun, is_pass, runs_folder
-from preflight.events.last_seen import Sighting, read_last_seen
 from preflight.events.types import timestamp
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory, summarize_runs
 from preflight.project.inventory.hosts import Host
+from preflight.records.last_seen import Sighting, read_last_seen
+from preflight.records.run_folders import RECORD_NAME, PastRun, is_pass, runs_folder
 from preflight.run.link.protocol import is_listening
 
 _SEVERITY = {"unhealthy": 0, "unknown": 1, "healthy": 2}

@@ -18,7 +18,7 @@ from preflight.events import (
     TaskStarted,
     decode,
 )
-from preflight.events.history import RecordReader, list_runs, read_run, runs_folder
+from preflight.records.run_folders import RecordReader, list_runs, read_run, runs_folder
 from preflight.run.link.protocol import is_listening
 
 _RELEVANT = (b'{"type":"target_', b'{"type":"task_started"')

@@ -21,8 +21,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from preflight import __version__
-from preflight.events import debug_log
+from preflight import __version__, debug_log
 from preflight.events.masking import Secrets, truncate
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.watch import Destination, is_web_address

@@ -9,10 +9,10 @@ from typing import Literal
 
 import msgspec
 
-from preflight.events.escaping import escape_controls
 from preflight.events.masking import truncate
 from preflight.project.watch import Kind
 from preflight.system.listing import first_few
+from preflight.text import escape_controls
 from preflight.watch.observation import KINDS
 
 MAX_TEXT_CHARS = 3500  # Mattermost's smaller limit is 4000, and Slack cuts there

@@ -26,12 +26,12 @@ import msgspec
 
 from preflight.errors import Reason
 from preflight.events import CheckOutcome, HealthChecked, TaskFinished
-from preflight.events.escaping import escape_controls
 from preflight.events.masking import truncate
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.watch import Kind
 from preflight.run.state.digests import canonical_json
 from preflight.system.listing import first_few
+from preflight.text import escape_controls
 
 KINDS: tuple[Kind, ...] = get_args(Kind)
 LOGIN = "login"

@@ -17,6 +17,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 
 from msgspec.structs import replace
 
+from preflight import debug_log
 from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import connect, mask_credentials
@@ -30,14 +31,13 @@ from preflight.events import (
     TargetStarted,
     TargetUnreachableEvent,
     TaskFinished,
-    debug_log,
 )
-from preflight.events.history import list_runs, mark_as_pass
-from preflight.events.last_seen import LastSeenRecorder, read_last_seen
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, host_selector
 from preflight.project.settings import Settings
+from preflight.records.last_seen import LastSeenRecorder, read_last_seen
+from preflight.records.run_folders import list_runs, mark_as_pass
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.vault import Vault
 from preflight.status.playbooks import Playbooks, always_pending, meant_playbooks

@@ -13,7 +13,6 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError, PreflightError
-from preflight.events.history import is_pass, runs_folder
 from preflight.events.masking import Secrets
 from preflight.events.types import timestamp
 from preflight.history.target_history import playbook_name
@@ -22,6 +21,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, find_project, select
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.watch import Destination
+from preflight.records.run_folders import is_pass, runs_folder
 from preflight.run.link.protocol import exited_cleanly
 from preflight.secrets.prompts import Ask, no_prompt
 from preflight.secrets.vault import Vault, pop_identity_variable

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Literal
 
 from preflight.errors import Problem
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 from preflight_tui.command.shared.printing import print_error, print_json
 
 

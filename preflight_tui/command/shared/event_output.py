@@ -14,7 +14,7 @@ from typing import TextIO
 from preflight.errors import EXIT_BUG
 from preflight.events import Event, RunFinished, decode, encode
 from preflight.events.bus import Sink
-from preflight.events.history import PastRun
+from preflight.records.run_folders import PastRun
 from preflight.request import stored_overrides
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.system.terminal import supports_fullscreen

@@ -16,8 +16,8 @@ from preflight.engine.preparation import Prepared
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight.events import Event, TaskOutput
 from preflight.events.bus import Sink
-from preflight.events.history import RECORD_NAME
 from preflight.history.past_runs import project_runs, remember_run
+from preflight.records.run_folders import RECORD_NAME
 from preflight.request import Request
 from preflight_tui.command.shared.event_output import sink_for
 from preflight_tui.command.shared.preparation import prepare_request

@@ -27,7 +27,7 @@ from preflight.events import (
     status_word,
 )
 from preflight.events.bus import Sink
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import is_conditional
 from preflight_tui.views.outlook import DELETES_UNLISTED, is_waiting

@@ -13,7 +13,7 @@ from typing import cast
 import msgspec
 
 from preflight.events import to_json
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 from preflight_tui.views.cells import abbreviate, cell_width, fit_width, padded
 from preflight_tui.views.sanitize import one_line, plain
 

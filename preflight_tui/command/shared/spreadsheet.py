@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 
 # In many countries, Excel starts a new cell at each semicolon.
 _FORMULA_START = re.compile(r'(?:^|(?<=;))(?=[\s"]*[-=+@])')

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from preflight.control import RolloutCommand
 from preflight.events import decode
-from preflight.events.history import RECORD_NAME
+from preflight.records.run_folders import RECORD_NAME
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import SOCKET_NAME
 from preflight_tui.views.clock import parse_timestamp

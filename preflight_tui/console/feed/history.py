@@ -20,8 +20,8 @@ from preflight.events import (
     TaskFinished,
     decode,
 )
-from preflight.events.history import RECORD_NAME, PastRun, list_runs, read_run
 from preflight.plan.completed_tasks import Retry, covers, done_tasks
+from preflight.records.run_folders import RECORD_NAME, PastRun, list_runs, read_run
 from preflight.request import Request, load_request
 from preflight.run.link.protocol import is_listening
 

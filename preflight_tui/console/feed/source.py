@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from preflight.errors import ConfigError
-from preflight.events.history import RECORD_NAME
 from preflight.modules import BUILTINS
+from preflight.records.run_folders import RECORD_NAME
 from preflight.request import load_request
 from preflight.system.clocks import monotonic_s
 from preflight_tui.console.feed.bridge import Bridge

@@ -13,10 +13,10 @@ from preflight import new_machine
 from preflight.doctor.diagnosis import diagnose
 from preflight.doctor.report import Report, StepResult
 from preflight.errors import ConfigError, PreflightError, TargetUnreachable
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
 from preflight.project.root import CONFIG_NAME
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.system.paths import expand_user
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name

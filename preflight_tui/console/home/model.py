@@ -10,14 +10,14 @@ import msgspec
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutChanged
-from preflight.events.history import runs_folder
-from preflight.events.last_seen import last_seen_path
 from preflight.history.past_runs import project_runs
 from preflight.history.target_history import summary_path
 from preflight.project.inventory.hosts import LOCALHOST
 from preflight.project.inventory.loader import Project, find_project
 from preflight.project.playbook.discovery import find_playbooks
 from preflight.project.root import CONFIG_NAME, project_folder
+from preflight.records.last_seen import last_seen_path
+from preflight.records.run_folders import runs_folder
 from preflight.run.link.protocol import is_listening
 from preflight.status.targets import TargetStatus, fleet_status, waiting_rollout
 from preflight_tui.console.feed.history import KnownRun, with_liveness

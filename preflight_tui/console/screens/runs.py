@@ -8,7 +8,7 @@ from datetime import datetime, tzinfo
 from textual.widget import Widget
 
 from preflight.events import RunStarted
-from preflight.events.history import PastRun
+from preflight.records.run_folders import PastRun
 from preflight_tui.console.feed.history import KnownRun, ok_target_count, project_runs, reload_run
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen

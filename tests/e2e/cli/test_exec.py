@@ -4,8 +4,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from preflight.events.history import commands_folder, list_runs
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook
+from preflight.records.run_folders import commands_folder, list_runs
 from tests.support.command import preflight
 from tests.support.secret_project import make_project
 

@@ -6,8 +6,8 @@ import socket
 import pytest
 
 from preflight.events import TargetInfo
-from preflight.events.last_seen import LastSeenRecorder, read_last_seen
 from preflight.project.inventory.loader import find_project
+from preflight.records.last_seen import LastSeenRecorder, read_last_seen
 from preflight.wake import parse_broadcast
 from tests.support.command import RunningCommand, preflight
 from tests.support.sshd import accounts_skip_reason

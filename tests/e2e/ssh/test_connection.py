@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
-from preflight.interfaces import posix
 from preflight.interfaces.target import Become, KillReport
+from preflight.scripting import posix
 from preflight.system.asyncssh_adapter import ping
 from preflight.targets.ssh import handshake
 from preflight.targets.ssh import shell as ssh_shell

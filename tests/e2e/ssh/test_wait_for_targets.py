@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from preflight.events.last_seen import read_last_seen
+from preflight.records.last_seen import read_last_seen
 from tests.support.command import RunningCommand, preflight
 from tests.support.sshd import new_key, sshd
 from tests.support.waiting import wait_until

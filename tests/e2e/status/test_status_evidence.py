@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.status.assessment_process import assess_in_child
 from preflight.status.targets import fleet_status, pending_changes
 from tests.support.command import PLUGINS, RunningCommand, preflight

@@ -10,9 +10,9 @@ from shlex import quote
 import pytest
 
 from preflight.errors import PreflightError, Reason, TargetError
-from preflight.interfaces.antivirus import BlockedError
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.capture import capture
+from preflight.scripting.antivirus import BlockedError
 from preflight.targets.windows.target import WindowsTarget
 from tests.support.site import Site
 from tests.support.windows.machine import Machine, literal
@@ -36,7 +36,7 @@ throw [Management.Automation.ParseException]::new($errors)
 
 @pytest.fixture(autouse=True)
 def no_log_delay(monkeypatch):
-    monkeypatch.setattr("preflight.interfaces.antivirus.LOG_DELAY_S", 0)
+    monkeypatch.setattr("preflight.scripting.antivirus.LOG_DELAY_S", 0)
 
 
 def log_detection(machine, name, path=r"CmdLine:_C:\Windows\powershell.exe", field="Threat Name"):

@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from queue import SimpleQueue
 
+from preflight import debug_log
 from preflight.control import RunControl
 from preflight.engine.workers.messages import (
     Begin,
@@ -41,7 +42,7 @@ from preflight.engine.workers.messages import (
 from preflight.engine.workers.proxies import Caller, RemoteScheduler, RemoteState
 from preflight.engine.workers.stdio import Input, Output, exit_now
 from preflight.errors import ConfigError
-from preflight.events import Diagnostic, Event, debug_log
+from preflight.events import Diagnostic, Event
 from preflight.events.bus import Bus
 from preflight.plugins.trace import WireTrace
 from preflight.run.scheduling.limiter import Slot

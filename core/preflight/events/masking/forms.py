@@ -9,7 +9,7 @@ from base64 import b64encode
 from collections.abc import Iterator
 from urllib.parse import quote, quote_plus
 
-from preflight.events.escaping import escape_controls
+from preflight.text import escape_controls
 
 MIN_SECRET_CHARS = 4
 """The minimum length to mask. Shorter strings would match ordinary text."""

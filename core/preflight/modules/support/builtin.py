@@ -14,10 +14,10 @@ import msgspec
 
 from preflight.interfaces.effects import Effects, undeclared
 from preflight.interfaces.module import Args, Module, Requirements
-from preflight.interfaces.sources import ListFolder
 from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
+from preflight.sources.digests import ListFolder
 
 Category = Literal["files", "commands", "software", "accounts", "system", "checks"]
 

@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from preflight.errors import ModuleError
-from preflight.events.types import format_bytes
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.content import content_at
 from preflight.modules.support.target_files import FILES
-from preflight.modules.support.transfer.http import Request, Response, fetch
 from preflight.modules.support.transfer.staging import folders_of
 from preflight.modules.support.transfer.tree import Tree
+from preflight.modules.support.web.http import Request, Response, fetch
+from preflight.text import format_bytes
 
 _GZIP = ("gzip", "x-gzip")
 _COMPRESSIONS = (*_GZIP, "br", "compress", "deflate", "zstd")
@@ -87,7 +87,7 @@ class ControllerSpool(Spool):
         self.free_bytes = shutil.disk_usage(file.parent).free
 
     async def send(self, request: Request) -> Response:
-        from preflight.modules.support.transfer.http_client import send_from_controller
+        from preflight.modules.support.web.http_client import send_from_controller
 
         return await send_from_controller(request)
 

@@ -13,7 +13,6 @@ from collections.abc import Sequence
 from preflight.errors import ModuleError
 from preflight.interfaces.effects import Touch
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import STAT
 from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.support.inspection import GUARDED_PARENTS
 from preflight.modules.support.params import quote_path
@@ -23,6 +22,7 @@ from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import batches
 from preflight.modules.support.transfer.staging import folders_of
 from preflight.modules.support.transfer.tree import without_excluded
+from preflight.scripting.posix import STAT
 
 _UNREADABLE = "unreadable"
 _DIRECTORY = "directory"

@@ -9,10 +9,10 @@ import msgspec
 from preflight.errors import TargetError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
 from preflight.modules.support.inspection import NO_NAME, PathState
 from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
 from preflight.modules.support.script_output import assign, expect
+from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
 
 _HINT = "set become, or log in as root"
 _CHECK_CHOWN = """\

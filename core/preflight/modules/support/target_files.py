@@ -19,7 +19,6 @@ from preflight.modules.support.inspection import PathState, expect_file, parse_p
 from preflight.modules.support.params import is_windows_path
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.transfer.digests import known_digest, remember_digest
-from preflight.modules.support.transfer.http import Request, Response, send_with_curl
 from preflight.modules.support.transfer.staging import (
     folders_of,
     split_path,
@@ -27,6 +26,7 @@ from preflight.modules.support.transfer.staging import (
     staging_name,
 )
 from preflight.modules.support.transfer.tree import Tree
+from preflight.modules.support.web.http import Request, Response, send_with_curl
 from preflight.system.cancellation import run_shielded
 
 _CLEANUP_S = 15

@@ -6,13 +6,13 @@ from shlex import quote
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import STAT, TRY_CHMOD
 from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.support.content import Content, put_content
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import error_lines, expect
 from preflight.modules.support.target_files import FILES, open_staging_beside, remove_staging
 from preflight.modules.support.transfer.staging import split_path
+from preflight.scripting.posix import STAT, TRY_CHMOD
 
 _COPY_PERMISSIONS = (
     TRY_CHMOD

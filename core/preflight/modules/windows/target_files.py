@@ -12,7 +12,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.modules.support.params import Access
 from preflight.modules.support.transfer.digests import remember_digest
-from preflight.modules.support.transfer.http import Request, Response
+from preflight.modules.support.web.http import Request, Response
 from preflight.modules.windows.support.access import grants
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import run_check, script

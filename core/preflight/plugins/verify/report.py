@@ -6,9 +6,9 @@ import re
 from collections.abc import Sequence
 from xml.sax.saxutils import escape, quoteattr
 
-from preflight.events.escaping import escape_controls
 from preflight.plugins.verify.requirements import BASELINE_ID, GROUPS
 from preflight.plugins.verify.runner import PREREQUISITE_FAILED, Status, Verdict
+from preflight.text import escape_controls
 
 _NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
 
-from preflight.interfaces.sources import FolderSnapshot, current_signature
+from preflight.sources.digests import FolderSnapshot, current_signature
 from preflight.system.threads import run_in_thread
 
 

@@ -18,7 +18,13 @@ from typing import NamedTuple
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.sources import (
+from preflight.project.nested import texts_in
+from preflight.project.parsing.text_file import decode, read_limited
+from preflight.project.playbook.model import TaskSpec, resolve_source
+from preflight.project.templating.scope import Scope
+from preflight.run.inputs.source_watch import SourceWatch
+from preflight.run.inputs.task_items import TaskItems
+from preflight.sources.digests import (
     NAMES_AND_CONTENT,
     UNREADABLE,
     Coverage,
@@ -27,12 +33,6 @@ from preflight.interfaces.sources import (
     folder_snapshot,
     hash_source,
 )
-from preflight.project.nested import texts_in
-from preflight.project.parsing.text_file import decode, read_limited
-from preflight.project.playbook.model import TaskSpec, resolve_source
-from preflight.project.templating.scope import Scope
-from preflight.run.inputs.source_watch import SourceWatch
-from preflight.run.inputs.task_items import TaskItems
 from preflight.system import packed
 
 # Plugins do not declare their inputs, so the name of a param is the only hint.

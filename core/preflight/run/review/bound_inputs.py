@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.sources import Coverage, hash_source
 from preflight.interfaces.target import Become
 from preflight.plan.review import VERSION, Fingerprint
 from preflight.project.inventory.hosts import Host
@@ -28,6 +27,7 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.hashing import Hasher, changed_parts, key_id, keyed_digest, value_digest
 from preflight.run.review.refusal import CHANGED, difference, not_as_reviewed
 from preflight.run.state.digests import significant_fields
+from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
 
 # An approval binds every field of a task, of its actions and of its host, except these.

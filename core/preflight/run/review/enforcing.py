@@ -11,7 +11,6 @@ from preflight.events import Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects
 from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
 from preflight.interfaces.resources import path_resource
-from preflight.interfaces.sources import UNREADABLE, Coverage, hash_source, source_digest
 from preflight.plan.review import VERSION, Fingerprint
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -32,6 +31,7 @@ from preflight.run.review.refusal import (
 )
 from preflight.run.review.target_review import Rehearsed, TargetReview
 from preflight.run.review.task_review import TaskReview
+from preflight.sources.digests import UNREADABLE, Coverage, hash_source, source_digest
 
 
 class EnforcingReview(TaskReview):

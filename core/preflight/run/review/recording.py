@@ -14,7 +14,6 @@ from preflight.errors import PreflightError, Reason
 from preflight.events import Outlook, Status
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ItemResult, TaskContext
-from preflight.interfaces.sources import Coverage, has_private_file, hash_source
 from preflight.interfaces.target import Become
 from preflight.plan.review import VERSION, Fingerprint
 from preflight.run.context import TargetContext
@@ -26,6 +25,7 @@ from preflight.run.review.findings import Findings
 from preflight.run.review.forecast import PendingChanges, TaskForecast
 from preflight.run.review.hashing import Hasher, clues_to, key_id, keyed_digest
 from preflight.run.review.task_review import TaskReview
+from preflight.sources.digests import Coverage, has_private_file, hash_source
 
 MISSING_PREPARATION = (Reason.MODULE_ERROR, Reason.TARGET_ERROR, Reason.MISSING_PREREQUISITE)
 _MAY_BE_RESOLVED = (

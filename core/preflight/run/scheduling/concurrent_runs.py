@@ -8,7 +8,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from preflight.events.history import PastRun, is_pass, list_runs
+from preflight.records.run_folders import PastRun, is_pass, list_runs
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import exited_cleanly, is_listening
 

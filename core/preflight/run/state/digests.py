@@ -11,7 +11,7 @@ from typing import cast
 
 import msgspec
 
-from preflight.interfaces.sources import FolderSnapshot
+from preflight.sources.digests import FolderSnapshot
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 

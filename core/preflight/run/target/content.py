@@ -17,7 +17,6 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events import HealthChecked
-from preflight.interfaces.sources import hash_source
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.playbook.model import TaskSpec
@@ -30,6 +29,7 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.scheduling.content import Content
 from preflight.run.state.digests import canonical_json
 from preflight.run.task.task_run import resolve_task
+from preflight.sources.digests import hash_source
 from preflight.system.threads import run_in_thread
 
 

@@ -24,10 +24,10 @@ import msgspec
 
 from preflight.errors import PreflightError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
-from preflight.interfaces.posix import hash_together
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, SHARES_SHELL, ExecResult
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
+from preflight.scripting.posix import hash_together
 
 MAX_BATCH = 30
 """Even if they are wasted, this many checks cost less than a round trip."""

@@ -15,7 +15,6 @@ from typing import Literal
 
 from preflight.errors import PreflightError, Reason
 from preflight.events import Change, ItemFinished, Status, TaskProgress, status_word
-from preflight.events.escaping import escape_controls
 from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.module import ItemResult, TaskContext, VerificationError
 from preflight.project.playbook.model import TaskSpec
@@ -23,6 +22,7 @@ from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.refusal import ReviewError
 from preflight.run.task.dry_run import classify_failure, touches_of
 from preflight.run.task.task_report import TaskReport
+from preflight.text import escape_controls
 
 _MAX_PLANNED_CHARS = 8 * 1024 * 1024  # limit on the diffs kept between check and apply
 _PROGRESS_S = 0.1  # minimum interval between progress events

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 
 from preflight.errors import Reason, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import find_operation
+from preflight.scripting.posix import find_operation
 
 
 async def require_ended(operation_ids: Iterable[str], ctx: TaskContext) -> None:

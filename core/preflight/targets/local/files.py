@@ -12,9 +12,9 @@ import tempfile
 from pathlib import Path
 from typing import IO, BinaryIO
 
-from preflight.interfaces.posix import OWNER_ERROR, chmod_error, mode_for_other_group, owner_warning
 from preflight.interfaces.target import Sink
 from preflight.interfaces.transfers import current_meter
+from preflight.scripting.posix import OWNER_ERROR, chmod_error, mode_for_other_group, owner_warning
 from preflight.system.atomic import BINARY, sync_directory
 from preflight.system.threads import stop_if_cancelled
 from preflight.targets.posix.files import foreign_temporaries

@@ -11,7 +11,6 @@ from types import TracebackType
 
 from preflight.errors import TargetError
 from preflight.events import TargetInfo
-from preflight.interfaces.lines import LiveLines
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -23,6 +22,7 @@ from preflight.interfaces.target import (
     Source,
 )
 from preflight.interfaces.transfers import Part, current_meter
+from preflight.scripting.lines import LiveLines
 from preflight.system.accounts import is_root
 from preflight.system.threads import run_in_thread
 from preflight.targets.local.files import folder_to_sweep, read_file, write_file

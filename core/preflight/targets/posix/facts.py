@@ -8,8 +8,8 @@ from contextlib import suppress
 import msgspec
 
 from preflight.events import TargetInfo
-from preflight.interfaces.posix import compact
 from preflight.interfaces.target import Account, WarningNotice
+from preflight.scripting.posix import compact
 from preflight.targets.network import network_fact
 from preflight.targets.posix.kill import LEADER_MARK, MARK
 

@@ -13,7 +13,8 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from preflight.errors import TargetError
-from preflight.interfaces.posix import (
+from preflight.interfaces.transfers import current_meter
+from preflight.scripting.posix import (
     CHECK_SIZE,
     COMMIT,
     DIE,
@@ -24,7 +25,6 @@ from preflight.interfaces.posix import (
     chmod_error,
     compact,
 )
-from preflight.interfaces.transfers import current_meter
 from preflight.targets.posix.lease import CLOCK
 from preflight.targets.transfer import Upload
 

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Sequence
 import msgspec
 
 from preflight.control import current_kill_event
-from preflight.interfaces.posix import compact
+from preflight.scripting.posix import compact
 from preflight.system.cancellation import wait_unless
 from preflight.system.processes import TERM_S
 

@@ -14,7 +14,7 @@ import secrets
 from collections.abc import Iterable, Mapping
 
 from preflight.errors import Reason, TargetError
-from preflight.interfaces.posix import compact
+from preflight.scripting.posix import compact
 from preflight.targets.posix.kill import MARK
 from preflight.targets.posix.lease import CLOCK
 

@@ -16,7 +16,6 @@ from contextlib import asynccontextmanager, suppress
 from functools import partial
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
-from preflight.interfaces.lines import LineReader
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     UNCONFIRMED,
@@ -25,6 +24,7 @@ from preflight.interfaces.target import (
     Sink,
 )
 from preflight.interfaces.transfers import current_meter
+from preflight.scripting.lines import LineReader
 from preflight.system.cancellation import run_shielded, unwrap_exception_group
 from preflight.targets.posix.archive import (
     MODE_MASK,

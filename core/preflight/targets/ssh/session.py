@@ -10,7 +10,6 @@ from typing import Protocol
 
 from preflight.errors import TargetError
 from preflight.events import TargetInfo
-from preflight.interfaces.lines import LiveLines
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -24,6 +23,7 @@ from preflight.interfaces.target import (
 )
 from preflight.interfaces.transfers import Part, StagingTarget
 from preflight.project.inventory.hosts import Host
+from preflight.scripting.lines import LiveLines
 from preflight.system.cancellation import wait_at_most
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.posix.archive import part_commands

@@ -12,8 +12,8 @@ import msgspec
 
 from preflight.control import current_kill_event
 from preflight.errors import CommandLostError, PreflightError, TargetError, TargetUnreachable
-from preflight.interfaces.posix import find_operation
 from preflight.interfaces.target import UNCONFIRMED, Become, KillReport, OnKill
+from preflight.scripting.posix import find_operation
 from preflight.system.cancellation import (
     run_shielded,
     unwrap_exception_group,

@@ -20,9 +20,9 @@ from functools import partial
 from itertools import chain
 
 from preflight.errors import TargetUnreachable
-from preflight.interfaces.lines import LineReader
 from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import current_meter
+from preflight.scripting.lines import LineReader
 from preflight.system.asyncssh_adapter import ping
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.targets.pace import Pace

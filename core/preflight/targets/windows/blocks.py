@@ -9,8 +9,8 @@ import asyncio
 from functools import partial
 
 from preflight.errors import PreflightError, Reason
-from preflight.interfaces.antivirus import BlockedError, find_detection, mentions_block
 from preflight.interfaces.target import ExecResult
+from preflight.scripting.antivirus import BlockedError, find_detection, mentions_block
 from preflight.targets.windows.link import LinkListener, OpenLink, ProcessFailure
 from preflight.targets.windows.session import discard
 

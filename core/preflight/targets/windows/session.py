@@ -19,8 +19,8 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
-from preflight.interfaces.antivirus import mentions_block
 from preflight.interfaces.target import UNCONFIRMED, KillReport, OnKill, Script
+from preflight.scripting.antivirus import mentions_block
 from preflight.system.cancellation import run_shielded
 from preflight.targets.windows import scripts
 from preflight.targets.windows.clixml import decode_stderr

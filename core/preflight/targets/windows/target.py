@@ -11,7 +11,6 @@ from typing import TypeVar
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
-from preflight.interfaces.lines import LiveLines
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -26,6 +25,7 @@ from preflight.interfaces.target import (
     WarningNotice,
 )
 from preflight.interfaces.transfers import Part
+from preflight.scripting.lines import LiveLines
 from preflight.system.cancellation import run_shielded
 from preflight.targets.windows import scripts
 from preflight.targets.windows.become import open_become_session, validate_become

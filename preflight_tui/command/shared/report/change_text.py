@@ -9,8 +9,8 @@ from itertools import groupby, takewhile
 from typing import NamedTuple
 
 from preflight.events import Change
-from preflight.events.types import format_bytes
 from preflight.plan.review import NOT_CHECKED_YET
+from preflight.text import format_bytes
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.problems import without_condition
 from preflight_tui.views.diff import diff_lines

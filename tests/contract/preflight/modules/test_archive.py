@@ -10,8 +10,8 @@ import zlib
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.interfaces.digest_cache import save_digests
 from preflight.modules.support.transfer.scratch import shared_scratch
+from preflight.sources.digest_cache import save_digests
 from tests.support.content import link, write_archive, write_raw_zip
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.stub_programs import first_on_path, write_program

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from preflight.errors import PreflightError
-from preflight.interfaces.posix import access_warnings
+from preflight.scripting.posix import access_warnings
 from preflight.targets.local.files import write_file
 from preflight.targets.posix.files import WRITE
 from preflight.targets.transfer import Upload

@@ -4,7 +4,7 @@ import pytest
 
 from preflight.engine import Engine
 from preflight.errors import ConfigError
-from preflight.events.history import create_run_folder
+from preflight.records.run_folders import create_run_folder
 from preflight_tui.command.exec import save_playbook
 from preflight_tui.command.parser import parse
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
@@ -16,7 +16,7 @@ def test_commands_that_draw_the_same_id_both_start(tmp_path, monkeypatch, prefix
     (tmp_path / "p.yml").write_text("tasks: []")
     args = parse(["check", str(tmp_path / "p.yml")], "preflight")
     ids = iter(["same", "same", "other"])
-    monkeypatch.setattr("preflight.events.history.new_run_id", lambda: next(ids))
+    monkeypatch.setattr("preflight.records.run_folders.new_run_id", lambda: next(ids))
     both = [prepare_request(playbook_request(args, dry_run=True), args) for _ in range(2)]
     engines = [Engine(prepared, id_prefix=prefix) for prepared in both]
     assert [engine.run_id for engine in engines] == [f"{prefix}same", f"{prefix}other"]

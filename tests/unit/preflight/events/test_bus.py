@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 
 import pytest
 
+from preflight import debug_log
 from preflight.events import (
     Change,
     Diagnostic,
@@ -20,12 +21,12 @@ from preflight.events import (
     TargetReady,
     TaskFinished,
     TaskOutput,
-    debug_log,
     decode,
     encode,
 )
 from preflight.events.bus import Bus
 from preflight.events.masking import MASK
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 
 
 def note(summary: str) -> Diagnostic:
@@ -205,7 +206,8 @@ def test_a_secret_that_continues_in_the_same_stream_is_masked() -> None:
 
 def test_the_debug_log_masks_what_the_bus_hides(monkeypatch: pytest.MonkeyPatch) -> None:
     formatter = debug_log._MaskingFormatter("%(message)s")
-    monkeypatch.setattr(debug_log, "_formatter", formatter)
+    monkeypatch.setattr(PROCESS_SECRETS, "_secrets", None)
+    PROCESS_SECRETS.start()
     Bus().hide("hunter2")
     record = logging.makeLogRecord({"msg": "login with %s", "args": ("hunter2",)})
     assert formatter.format(record) == f"login with {MASK}"

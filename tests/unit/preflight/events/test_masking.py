@@ -23,9 +23,9 @@ from hypothesis import strategies as st
 from requests.utils import requote_uri
 
 from preflight.events import masking
-from preflight.events.escaping import escape_controls
 from preflight.events.masking import MASK, Secrets
 from preflight.project.templating.filters import FILTERS
+from preflight.text import escape_controls
 
 CANARY = 'c4n\'ry "$HOME" \\ pä/ss+w=rd; 秘密'
 KEY = "-----BEGIN KEY-----\nAAAAbbbbCCCCdddd\n  EEEEffffGGGG+/hh\n-----END KEY-----\n"

@@ -10,8 +10,8 @@ from preflight.events import (
     TaskSource,
     encode,
 )
-from preflight.events.history import RECORD_NAME, create_run_folder, list_runs
 from preflight.project.inventory.hosts import Host
+from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from preflight.status.targets import fleet_status
 
 OK, CHANGED, FAILED = ({"status": name} for name in ("ok", "changed", "failed"))

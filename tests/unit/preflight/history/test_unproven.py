@@ -15,9 +15,9 @@ from preflight.events import (
     WaveChanged,
     encode,
 )
-from preflight.events.history import RECORD_NAME, runs_folder
 from preflight.history.unproven import unproven_targets
 from preflight.project.rollout import RolloutOptions
+from preflight.records.run_folders import RECORD_NAME, runs_folder
 from preflight.request import Request
 from tests.support.site import Site, sh
 

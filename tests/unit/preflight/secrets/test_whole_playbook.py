@@ -6,8 +6,8 @@ import pickle
 import pyrage
 import pytest
 
+from preflight import debug_log
 from preflight.engine import Engine, prepare
-from preflight.events import debug_log
 from preflight.events.masking import MASK
 from preflight.project.templating.derived import DERIVING_FILTERS
 from preflight.request import Request

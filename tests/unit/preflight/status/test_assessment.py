@@ -7,11 +7,11 @@ from msgspec.structs import replace
 
 from preflight.engine import Engine, prepare
 from preflight.events import Counts, TargetFinished, encode
-from preflight.events.history import list_runs
-from preflight.events.last_seen import LastSeenRecorder
 from preflight.history.target_history import summary_path
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import find_project
+from preflight.records.last_seen import LastSeenRecorder
+from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from preflight.status.assessment import assess
 from preflight.status.state import state_of

@@ -14,11 +14,11 @@ from preflight.events import (
     TaskFinished,
     encode,
 )
-from preflight.events.history import RECORD_NAME, create_run_folder, list_runs
-from preflight.events.last_seen import Sighting
 from preflight.history.findings import Assessment, PendingTask
 from preflight.history.target_history import Health, Result, TargetHistory
 from preflight.project.inventory.hosts import Host
+from preflight.records.last_seen import Sighting
+from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from preflight.status.state import state_of
 from preflight.status.targets import TargetStatus, fleet_status
 from preflight_tui.views import fleet

@@ -10,8 +10,8 @@ from collections.abc import Awaitable, Callable
 from importlib.resources import files
 
 from preflight.errors import TargetError
-from preflight.interfaces.antivirus import BlockedError, find_detection
 from preflight.interfaces.target import Script, ScriptTarget, Target
+from preflight.scripting.antivirus import BlockedError, find_detection
 
 _REMEMBERED = "blocked a capture in the last 24 hours, so only 'preflight screenshot' tries again"
 

@@ -1,1 +1,1 @@
-"""Folder comparison, resumable uploads, downloads and archives, shared by the file modules."""
+"""Compare folders, and upload what differs so that it can resume."""

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from preflight.interfaces.digest_cache import Entries, load_digests, save_digests
 from preflight.interfaces.module import TaskContext
+from preflight.sources.digest_cache import Entries, load_digests, save_digests
 
 
 def known_digests(path: str, ctx: TaskContext) -> Entries:

@@ -10,7 +10,7 @@ from fnmatch import translate
 from itertools import accumulate
 from typing import NamedTuple
 
-from preflight.interfaces.sources import IGNORED_FOLDERS
+from preflight.sources.digests import IGNORED_FOLDERS
 
 SQLITE_JOURNALS = ("-wal", "-shm", "-journal")
 """The suffixes of the files that are part of a database, and would damage any other."""

@@ -10,8 +10,6 @@ from collections.abc import Collection
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
-from preflight.events.types import format_bytes
-from preflight.interfaces.posix import owner_warning
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
@@ -27,6 +25,8 @@ from preflight.modules.support.transfer.tree import (
     parent_of,
     without_excluded,
 )
+from preflight.scripting.posix import owner_warning
+from preflight.text import format_bytes
 
 _MAX_CHANGES = 200
 

@@ -28,19 +28,7 @@ from itertools import groupby
 from shlex import quote
 
 from preflight.errors import ModuleError
-from preflight.interfaces.digest_cache import TIMESTAMP_RESOLUTION_S
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.posix import (
-    ACL,
-    COMMIT,
-    FAST_SUM,
-    FLUSH,
-    FOLLOW,
-    SUM,
-    TRY_CHMOD,
-    access_warnings,
-    mode_for_other_group,
-)
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.inspection import GUARDED_PARENTS, SIGNATURE
 from preflight.modules.support.params import quote_path
@@ -56,6 +44,18 @@ from preflight.modules.support.transfer.tree import (
     Tree,
     parent_of,
 )
+from preflight.scripting.posix import (
+    ACL,
+    COMMIT,
+    FAST_SUM,
+    FLUSH,
+    FOLLOW,
+    SUM,
+    TRY_CHMOD,
+    access_warnings,
+    mode_for_other_group,
+)
+from preflight.sources.digest_cache import TIMESTAMP_RESOLUTION_S
 
 _MAX_LISTING_BYTES = 64 * 1024 * 1024
 _MAX_ARGUMENTS = 500

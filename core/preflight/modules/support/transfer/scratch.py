@@ -14,9 +14,9 @@ from contextlib import asynccontextmanager, suppress
 from functools import cache
 from pathlib import Path
 
-from preflight.events.types import format_bytes
 from preflight.system.locks import try_lock_byte, unlock_byte
 from preflight.system.paths import user_folder
+from preflight.text import format_bytes
 
 _UNOWNED_S = 7 * 24 * 3600  # the folders of earlier releases do not name their process
 

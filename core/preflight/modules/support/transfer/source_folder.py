@@ -18,9 +18,9 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.errors import ModuleError
-from preflight.interfaces.sources import BUNDLED_LINKS, DIGESTS
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
+from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 

@@ -17,7 +17,6 @@ from contextlib import suppress
 from typing import cast
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetUnreachable
-from preflight.events.types import format_bytes
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import RESUME_BLOCK_BYTES, Meter, Part, StagingTarget
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
@@ -25,6 +24,7 @@ from preflight.modules.support.transfer.digests import remember_digest
 from preflight.modules.support.transfer.folders import Folders
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
+from preflight.text import format_bytes
 
 RECONNECT_S = 120.0
 """The time for which a transfer keeps reconnecting without making progress."""

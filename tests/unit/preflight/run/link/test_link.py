@@ -15,7 +15,7 @@ import pytest
 from preflight.control import RunControl
 from preflight.events import CancelRequested, Diagnostic, Line, TaskOutput, decode
 from preflight.events.bus import Bus
-from preflight.events.history import History
+from preflight.records.run_folders import History
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import SOCKET_NAME, exited_cleanly, is_listening
 from preflight.run.link.server import LinkServer

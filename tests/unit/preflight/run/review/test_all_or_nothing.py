@@ -9,9 +9,9 @@ import pytest
 from msgspec.structs import replace
 
 from preflight.events import TargetUnreachableEvent, TaskFinished, encode
-from preflight.events.history import list_runs
 from preflight.modules.support.transfer.staging import Staging
 from preflight.modules.sync import SyncModule
+from preflight.records.run_folders import list_runs
 from preflight.request import Request, read_reviewed, retry_request, write_reviewed
 from preflight.targets.local.target import LocalTarget
 from preflight_tui.command.shared.event_output import text_sink

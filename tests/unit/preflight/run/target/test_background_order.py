@@ -3,9 +3,9 @@
 import pytest
 
 from preflight.engine import Engine, prepare
-from preflight.events.history import list_runs
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import find_project
+from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from preflight.status.assessment import assess
 from preflight.status.targets import fleet_status

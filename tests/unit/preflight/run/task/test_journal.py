@@ -8,8 +8,8 @@ from preflight.engine import Engine
 from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import ItemFinished, TaskFinished
-from preflight.events.history import History, list_runs
 from preflight.plan.completed_tasks import unfinished_tasks
+from preflight.records.run_folders import History, list_runs
 from preflight.request import Request, retry_request
 from preflight.run.task import retries
 

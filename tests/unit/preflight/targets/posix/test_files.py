@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.interfaces.posix import COMMIT
+from preflight.scripting.posix import COMMIT
 from preflight.targets.posix.files import STREAM_THEN, WRITE
 from tests.support.acl import acl_of, set_acl
 from tests.support.bare import bare_path, needs_busybox

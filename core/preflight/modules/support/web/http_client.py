@@ -22,7 +22,7 @@ from socket import socket
 
 import msgspec
 
-from preflight.modules.support.transfer.http import ENDED_EARLY, WHOLE_FILE, Request, Response
+from preflight.modules.support.web.http import ENDED_EARLY, WHOLE_FILE, Request, Response
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 
 _BLOCK_BYTES = 256 * 1024

@@ -6,13 +6,14 @@ import asyncio
 import logging
 import socket
 
-from preflight.events import debug_log
+from preflight import debug_log
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 
 
 async def test_writes_to_a_lost_connection_print_nothing(monkeypatch, caplog):
     logger = logging.getLogger("asyncio")
     monkeypatch.setattr(logger, "filters", [])
-    monkeypatch.setattr(debug_log, "_formatter", None)
+    monkeypatch.setattr(PROCESS_SECRETS, "_secrets", None)
     for name in ("lastResort", "raiseExceptions"):  # restored after the test
         monkeypatch.setattr(logging, name, getattr(logging, name))
     debug_log.configure(debug=False)

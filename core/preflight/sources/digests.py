@@ -19,7 +19,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from preflight.interfaces.digest_cache import (
+from preflight.sources.digest_cache import (
     TIMESTAMP_RESOLUTION_S,
     Entries,
     load_digests,

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from preflight.events import Counts, RunFinished, RunStarted, TargetCounts
-from preflight.events.history import (
+from preflight.records.run_folders import (
     History,
     create_run_folder,
     has_unreadable_runs,

@@ -6,14 +6,14 @@ import asyncio
 
 import pytest
 
-import preflight.interfaces.lines
-from preflight.interfaces.lines import LiveLines
+import preflight.scripting.lines
+from preflight.scripting.lines import LiveLines
 from tests.support.waiting import advance_clock, default_timeout, eventually
 
 
 @pytest.fixture
 def lines(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    monkeypatch.setattr(preflight.interfaces.lines, "IDLE_POLL_S", 0.001)
+    monkeypatch.setattr(preflight.scripting.lines, "IDLE_POLL_S", 0.001)
     return []
 
 
@@ -41,7 +41,7 @@ async def test_the_last_state_is_shown_once(lines: list[str]) -> None:
 async def test_continuous_progress_emits_complete_updates(
     lines: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(preflight.interfaces.lines, "PROGRESS_S", 0.002)
+    monkeypatch.setattr(preflight.scripting.lines, "PROGRESS_S", 0.002)
     stream = reader(lines)
     async with default_timeout():
         while len(lines) < 3:

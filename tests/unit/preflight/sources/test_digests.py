@@ -6,8 +6,8 @@ import os
 import threading
 from unittest.mock import patch
 
-from preflight.interfaces import sources
-from preflight.interfaces.sources import UNREADABLE, hash_source, source_digest
+from preflight.sources import digests as sources
+from preflight.sources.digests import UNREADABLE, hash_source, source_digest
 from preflight.system.threads import run_in_thread
 from tests.support.waiting import eventually
 

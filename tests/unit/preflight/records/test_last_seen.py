@@ -7,7 +7,7 @@ from preflight.events import (
     TargetReady,
     TargetUnreachableEvent,
 )
-from preflight.events.last_seen import LastSeenRecorder, last_seen_path, read_last_seen
+from preflight.records.last_seen import LastSeenRecorder, last_seen_path, read_last_seen
 
 INFO = TargetInfo(family="linux")
 MAC = "02:00:00:00:00:01"

@@ -7,7 +7,7 @@ import itertools
 from hypothesis import given
 from hypothesis import strategies as st
 
-from preflight.interfaces.lines import MAX_LINE_BYTES, LineReader
+from preflight.scripting.lines import MAX_LINE_BYTES, LineReader
 
 
 def read(chunks: list[bytes], keep_bytes: int = 100) -> tuple[list[str], LineReader]:

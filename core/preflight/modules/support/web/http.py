@@ -16,7 +16,7 @@ from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import NEED, NO_TOOL, error_summary
-from preflight.modules.support.transfer.urls import parse_url
+from preflight.modules.support.web.urls import parse_url
 
 WHOLE_FILE = (HTTPStatus.OK, HTTPStatus.NON_AUTHORITATIVE_INFORMATION)
 ENDED_EARLY = "the transfer ended early"

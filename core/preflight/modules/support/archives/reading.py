@@ -21,12 +21,12 @@ from typing import IO, NamedTuple, cast
 
 import msgspec
 
-from preflight.events.types import format_bytes
-from preflight.interfaces.digest_cache import load_digests, save_digests
+from preflight.modules.support.archives.zip_streams import open_member
 from preflight.modules.support.transfer.tree import MAX_DEPTH, Kind, parent_of, without_dots
-from preflight.modules.support.zip_streams import open_member
+from preflight.sources.digest_cache import load_digests, save_digests
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
+from preflight.text import format_bytes
 
 MAX_ENTRIES = 100_000
 _MAX_NAMES_CHARS = 20_000_000

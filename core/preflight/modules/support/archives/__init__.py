@@ -1,0 +1,1 @@
+"""Zip and tar files on the controller."""

@@ -1,0 +1,1 @@
+"""HTTP requests, from a target or from the controller."""

@@ -1,0 +1,1 @@
+"""What a project stores about its runs and its contacts with targets."""

@@ -1,0 +1,165 @@
+"""The last contact with each target of a project, cached in one file.
+
+The cache outlives the run records. Failing to read or write it never fails a command.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Mapping
+from pathlib import Path
+
+import msgspec
+
+from preflight.events.codec import to_json
+from preflight.events.types import (
+    UNREACHABLE,
+    Event,
+    HealthChecked,
+    RunFinished,
+    TargetInfo,
+    TargetReady,
+    TargetUnreachableEvent,
+    TargetWaiting,
+    timestamp,
+)
+from preflight.system.atomic import atomic_write
+from preflight.system.locks import file_lock
+from preflight.system.paths import ensure_private_directory
+
+_SAVE_DELAY_S = 2.0
+_UNSTORED_FACTS = ("env", "own")  # arbitrary text, which may contain secrets
+_NO_FACTS = msgspec.Raw(b"{}")
+
+_log = logging.getLogger(__name__)
+
+
+class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The known state of one target. Times are RFC 3339, or empty for never.
+
+    ``reachable``, ``error`` and ``login_failed`` describe the last attempt, at ``checked_at``. The
+    other fields come from successful attempts, of which the last was at ``seen_at``.
+
+    ``address`` is where the attempts went, if that was recorded. ``moved_at`` is the time of the
+    first one after it changed: anything older may be about another machine.
+    """
+
+    checked_at: str = ""
+    reachable: bool = False
+    error: str = ""
+    login_failed: bool = False
+    seen_at: str = ""
+    info: TargetInfo | None = None
+    mac: str = ""
+    address: str = ""
+    moved_at: str = ""
+    facts_at: str = ""
+    raw_facts: msgspec.Raw = msgspec.field(default=_NO_FACTS, name="facts")
+
+    @property
+    def facts(self) -> dict[str, object]:
+        """The facts as of ``facts_at``, decoded on demand to keep large inventories quick."""
+        try:
+            return msgspec.json.decode(self.raw_facts, type=dict[str, object])
+        except (msgspec.DecodeError, UnicodeDecodeError):
+            return {}
+
+    def at(self, address: str, now: str) -> Sighting:
+        """Return what holds for ``address``. A move keeps only the MAC, to wake the machine."""
+        if not self.address or not address or address == self.address:
+            return self
+        return Sighting(mac=self.mac, address=address, moved_at=now)
+
+
+def last_seen_path(project: Path) -> Path:
+    """Return the path of a project's cache."""
+    return project / ".preflight" / "targets" / "last-seen.json"
+
+
+def read_last_seen(project: Path) -> dict[str, Sighting]:
+    """Return the sightings by target name. A missing or damaged file counts as empty."""
+    try:
+        return msgspec.json.decode(last_seen_path(project).read_bytes(), type=dict[str, Sighting])
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+        return {}
+
+
+class LastSeenRecorder:
+    """Collects contacts in an event loop and saves them in batches. Also an event sink.
+
+    Without a ``project``, nothing is saved. ``addresses`` holds the address of each target.
+    """
+
+    def __init__(self, project: Path | None, addresses: Mapping[str, str] | None = None) -> None:
+        self._project = project
+        self.addresses = dict(addresses or {})
+        self._unsaved: dict[str, dict[str, object]] = {}
+        self._timer: asyncio.TimerHandle | None = None
+
+    def __call__(self, event: Event) -> None:
+        """Record the contact that an event reports, if any."""
+        if isinstance(event, TargetReady):
+            self.record_success(event.target, event.info, event.mac)
+        elif isinstance(event, TargetUnreachableEvent):
+            self.record_failure(event.target, event.reason, login_failed=event.login_failed)
+        elif isinstance(event, TargetWaiting):
+            self.record_failure(event.target, event.reason)
+        elif isinstance(event, HealthChecked) and event.phase == "soak":
+            self._record_soak(event)
+        elif isinstance(event, RunFinished):
+            self.save()
+
+    def _record_soak(self, health: HealthChecked) -> None:
+        """Record a check that has made a connection of its own, which no other event reports."""
+        if health.checks or health.verdict is None:
+            self._record_answer(health.target)
+        elif health.reason.startswith(UNREACHABLE):
+            self.record_failure(health.target, health.reason.removeprefix(UNREACHABLE))
+
+    def _record_answer(self, target: str) -> None:
+        now = timestamp()
+        self._update(target, checked_at=now, seen_at=now, reachable=True)
+        self._update(target, error="", login_failed=False)
+
+    def record_success(self, target: str, info: TargetInfo, mac: str) -> None:
+        """Record a successful connection."""
+        self._record_answer(target)
+        self._update(target, info=info)
+        if mac:
+            self._update(target, mac=mac)
+
+    def record_failure(self, target: str, error: str, *, login_failed: bool = False) -> None:
+        self._update(target, login_failed=login_failed)
+        self._update(target, checked_at=timestamp(), reachable=False, error=error)
+
+    def record_facts(self, target: str, facts: Mapping[str, object]) -> None:
+        """Record a target's facts, except for its environment and the custom facts."""
+        stored = {name: value for name, value in facts.items() if name not in _UNSTORED_FACTS}
+        self._update(target, facts_at=timestamp(), raw_facts=msgspec.Raw(to_json(stored)))
+
+    def save(self) -> None:
+        """Merge the new contacts into the file, keeping those of concurrent commands."""
+        if self._timer is not None:
+            self._timer.cancel()
+        updates, self._unsaved, self._timer = self._unsaved, {}, None
+        if not updates or self._project is None:
+            return
+        path = last_seen_path(self._project)
+        try:
+            ensure_private_directory(path.parent)
+            with file_lock(path.parent):
+                sightings = read_last_seen(self._project)
+                for target, fields in updates.items():
+                    address, now = self.addresses.get(target, ""), str(fields.get("checked_at", ""))
+                    previous = sightings.get(target, Sighting()).at(address, now)
+                    fields["address"] = address or previous.address
+                    sightings[target] = msgspec.structs.replace(previous, **fields)
+                atomic_write(path, msgspec.json.encode(sightings))
+        except (OSError, UnicodeEncodeError) as exc:
+            _log.debug("cannot save %s: %s", path, exc)
+
+    def _update(self, target: str, **fields: object) -> None:
+        self._unsaved.setdefault(target, {}).update(fields)
+        if self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(_SAVE_DELAY_S, self.save)

@@ -1,0 +1,1 @@
+"""Digests of the files that tasks read on the controller."""
