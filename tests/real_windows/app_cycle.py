@@ -12,6 +12,8 @@ from tests.support.waiting import wait_until
 
 NAME = "preflight-trial"
 LOG = rf"C:\Program Files\Preflight Apps\{NAME}\log\{NAME}.log"
+# A virtual environment's python.exe would be a second process.
+PYTHON = rf"{sys.base_prefix}\python.exe"
 STUB = b'@start "" /b "%PYTHON%" trial-app.py\r\n'
 # The firewall ignores a listener on 127.0.0.1. This one accepts no connection.
 WINDOW = b"""
@@ -26,6 +28,13 @@ TASK_DIALOG = b"""
 import ctypes
 ctypes.windll.comctl32.TaskDialog(None, None, "Error", "It failed", "no module", 1, None, None)
 """
+BUFFERING = """
+import ctypes
+print("from Python")
+ctypes.cdll.ucrtbase.puts(b"from C")
+ctypes.windll.kernel32.TerminateProcess(ctypes.c_void_p(-1), 9)
+"""
+SCRIPT = 'Write-Host "Łódź"; exit 4'.encode("utf-8-sig")
 GOOD = {"start.cmd": STUB, "trial-app.py": WINDOW, "film": b"1"}
 BAD = {**GOOD, "trial-app.py": b"raise SystemExit('no licence')", "film": b"22", "plugin": b""}
 
@@ -33,15 +42,15 @@ BAD = {**GOOD, "trial-app.py": b"raise SystemExit('no licence')", "film": b"22",
 def run_own_app(trial):
     dest = trial.project / "app"
 
-    def deploy(step, files, state="running"):
+    def deploy(step, files, state="running", command="start.cmd", args=()):
         shutil.rmtree(trial.project / "build", ignore_errors=True)
         write_tree(trial.project / "build", files)
         inputs = {
             "name": NAME,
             "username": getpass.getuser(),
-            "command": "start.cmd",
-            # A virtual environment's python.exe would be a second process.
-            "environment": {"PYTHON": rf"{sys.base_prefix}\python.exe"},
+            "command": command,
+            "args": args,
+            "environment": {"PYTHON": PYTHON},
             "build": "build",
             "folder": str(dest),
             "state": state,
@@ -70,10 +79,14 @@ def run_own_app(trial):
 
         _expect_failure("Error: no film", deploy, "box", {**GOOD, "trial-app.py": MESSAGE_BOX})
         _expect_failure("no module", deploy, "dialog", {**GOOD, "trial-app.py": TASK_DIALOG})
+        isolated = ("-I", "-c", BUFFERING)  # ignores PYTHONUNBUFFERED
+        _expect_failure("exit code 9", deploy, "buffer", GOOD, command=PYTHON, args=isolated)
+        _expect_failure("exit code 4", deploy, "script", {"s.ps1": SCRIPT}, command="s.ps1")
         _expect_failure("has crashed", deploy, "bad", BAD)
         trial.preflight("app-log", "fetch", "-t", "shop", LOG)
         (log,) = (trial.project / "fetched").rglob(f"{NAME}.log")
-        _expect(b"no licence" in log.read_bytes(), "the log lacks the app's output")
+        for text in ("no licence", "from Python", "from C", "Łódź"):
+            _expect(text.encode() in log.read_bytes(), f"the log lacks {text!a}")
         _expect((dest / "closed").exists(), "the app was killed instead of closed")
 
         deploy("back", GOOD)
@@ -105,9 +118,9 @@ def _focused_process():
     return pid.value
 
 
-def _expect_failure(text, step, *arguments):
+def _expect_failure(text, step, *arguments, **options):
     try:
-        step(*arguments)
+        step(*arguments, **options)
     except StepFailed as failure:
         _expect(text in str(failure), str(failure))
     else:

@@ -147,13 +147,40 @@ def test_script_does_not_hide_the_failure_of_its_last_program(app):
     app.wait_status(phase="windowless")
 
 
-def test_message_box_over_a_window_is_only_logged(app):
+def test_script_does_not_hide_the_end_of_its_server(app):
+    python = app.wine.python_exe
+    write_tree(app.dest, {"helper.py": b"import time; time.sleep(900)"})
+    server = f'{python} -c "import sys, time; time.sleep(1); sys.exit(int(sys.argv[1]))"'
+    app.start_batch(f"start /b {python} helper.py", f"{server} 0", "pause")
+    app.wait_status(phase="running")
+    app.wait_status(phase="windowless")
+    app.start_batch(":again", f"{server} 3", "goto again")
+    assert app.wait_status(cause="exit code 3")["unhealthyUntil"]
+    assert app.log().count("starting") == 1
+    script = f"Start-Process -NoNewWindow {python} helper.py\n& ./Missing.exe\n"
+    write_tree(app.dest, {"start.ps1": script.encode()})
+    app.start("start.ps1")
+    app.wait_status(cause="exit code 1")
+    assert "Missing.exe" in app.log()
+
+
+def test_log_has_the_last_lines_of_a_program_that_buffers(app):
+    """With -I, Python ignores PYTHONUNBUFFERED, as a PyInstaller build does."""
+    crash = "ctypes.windll.kernel32.TerminateProcess(ctypes.c_void_p(-1), 9)"
+    program = f"import ctypes; print('from Python'); ctypes.cdll.ucrtbase.puts(b'from C'); {crash}"
+    app.start(app.wine.python_exe, "-I", "-c", program)
+    app.wait_status(cause="exit code 9")
+    assert "from Python" in app.log()
+    assert "from C" in app.log()
+
+
+def test_message_box_over_a_window_at_the_start_is_an_error(app):
     window = "user32.CreateWindowExW(0, 'STATIC', '', 0x10CF0000, 0, 0, 200, 200, 0, 0, 0, 0)"
     box = "user32.MessageBoxW(None, 'no COM3', 'Error', 0x10)"
     program = f"import ctypes; user32 = ctypes.windll.user32; {window}; {box}"
     app.start(app.wine.python_exe, "-c", program)
     app.wait_for("it shows a message box: Error: no COM3")
-    app.wait_status(phase="running")
+    app.wait_status(phase="error-box", detail="Error: no COM3")
 
 
 def test_server_without_a_window_gets_to_save(app):
@@ -189,10 +216,12 @@ def test_error_boxes_of_a_pyinstaller_build_are_quoted(app):
 
 
 def test_script_document_and_jar_as_the_command(app):
-    files = {"a b.ps1": b'"got $args"', "a b.toe": b"import sys; print(sys.argv)", "a.jar": b"PK"}
+    script = b'param($Town) Write-Host "got $args in $Town"; exit 4'
+    files = {"a b.ps1": script, "a b.toe": b"import sys; print(sys.argv)", "a.jar": b"PK"}
     write_tree(app.dest, files)
-    app.start("a b.ps1", "one & two")
-    app.wait_for("got one & two", None)
+    app.start("a b.ps1", "-Town", "Łódź", "one &  two", "it's", '"$x"', "--full")
+    app.wait_status(cause="exit code 4")
+    assert """got one &  two it's "$x" --full in Łódź""" in app.log()
     app.start("a b.toe", "one")
     app.wait_for("cannot start: no program opens .toe files", None)
     opener = f'"{app.wine.python_exe}" "%1"'

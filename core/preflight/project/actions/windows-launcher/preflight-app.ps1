@@ -40,7 +40,8 @@ $PatienceSeconds = 120  # for a launcher or an app to come up
 $BootSeconds = 600      # up to this uptime, a sign-in may still be on its way
 $Bystanders = 'crash.?(pad|hand|help|report)|^(WerFault|conhost)$'  # do not keep an app running
 $Shells = 'cmd', 'powershell', 'pwsh', 'wscript', 'cscript'
-$KillCodes = 1, -1      # of taskkill and Stop-Process
+$StopProcessCode = -1
+$KillCodes = 1, $StopProcessCode  # the first is that of taskkill
 $SettingsFiles = 'environment.json', 'settings.json'
 $ExitHints = @{
     C0000005 = 'an access violation'
@@ -186,6 +187,7 @@ namespace Preflight
         public readonly bool IsSystemTool;
         public long Area;  // of its largest window so far
         public AppProcess Parent, LastChild;
+        public AppProcess LastProgram;  // its last child that is no system tool
         public bool IsInBackground;  // its parent has started another while it ran
         public long Ended;
         public int ExitCode;
@@ -249,15 +251,85 @@ namespace Preflight
             return Ended != 0;
         }
 
+        public bool EndedAfter(int seconds)
+        {
+            return Ended - Created >= seconds * TimeSpan.TicksPerSecond;
+        }
+
         public void Adopt(AppProcess child)
         {
             if (LastChild != null)
                 LastChild.IsInBackground = !LastChild.HasEnded() || LastChild.Ended > child.Created;
             child.Parent = this;
             LastChild = child;
+            if (!child.IsSystemTool)
+                LastProgram = child;
         }
 
         public void Close() { CloseHandle(handle); }
+    }
+
+    // The C runtime and Python hold back what they print to a pipe, but not to a device. They learn
+    // which it is from a table in STARTUPINFO.lpReserved2, which Process.Start cannot pass.
+    public class UnbufferedProgram
+    {
+        const int UseStandardHandles = 0x100, UnicodeEnvironment = 0x400, NoConsoleWindow = 0x8000000, StandardInput = -10;
+        const byte OpenDevice = 0x41;  // FOPEN | FDEV
+
+        [StructLayout(LayoutKind.Sequential)]
+        public struct StartupInfo
+        {
+            public int Size;
+            public IntPtr Reserved, Desktop, Title;
+            public int X, Y, Width, Height, Columns, Rows, Fill, Flags;
+            public short Show, TableSize;
+            public IntPtr Table, Input, Output, Error;
+        }
+
+        [DllImport("kernel32.dll")] static extern IntPtr GetStdHandle(int kind);
+        [DllImport("kernel32.dll")] static extern int GetProcessId(IntPtr process);
+        [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
+        [DllImport("kernel32.dll", CharSet = CharSet.Unicode, SetLastError = true)]
+        static extern bool CreateProcessW(
+            string program, StringBuilder line, IntPtr processSecurity, IntPtr threadSecurity, bool inherit,
+            int flags, byte[] environment, string folder, ref StartupInfo startup, [Out] IntPtr[] created);
+
+        // A count, the flags of each file, and their handles. The entry for the input is empty.
+        static byte[] BuildTable(IntPtr output, IntPtr error)
+        {
+            MemoryStream table = new MemoryStream();
+            table.Write(BitConverter.GetBytes(3), 0, 4);
+            table.Write(new byte[] { 0, OpenDevice, OpenDevice }, 0, 3);
+            foreach (long handle in new long[] { -1, output.ToInt64(), error.ToInt64() })
+                table.Write(BitConverter.GetBytes(handle), 0, IntPtr.Size);
+            return table.ToArray();
+        }
+
+        public static AppProcess Start(string line, string folder, string[] variables, IntPtr output, IntPtr error)
+        {
+            Array.Sort(variables, StringComparer.OrdinalIgnoreCase);
+            byte[] environment = Encoding.Unicode.GetBytes(string.Join("\0", variables) + "\0\0");
+            byte[] table = BuildTable(output, error);
+            GCHandle pinned = GCHandle.Alloc(table, GCHandleType.Pinned);
+            StartupInfo startup = new StartupInfo
+            {
+                Size = Marshal.SizeOf(typeof(StartupInfo)), Flags = UseStandardHandles,
+                Table = pinned.AddrOfPinnedObject(), TableSize = (short)table.Length,
+                Input = GetStdHandle(StandardInput), Output = output, Error = error
+            };
+            IntPtr[] created = new IntPtr[4];  // PROCESS_INFORMATION, which begins with two handles
+            try
+            {
+                if (!CreateProcessW(null, new StringBuilder(line), IntPtr.Zero, IntPtr.Zero, true,
+                        UnicodeEnvironment | NoConsoleWindow, environment, folder, ref startup, created))
+                    throw new Win32Exception();
+            }
+            finally { pinned.Free(); }
+            AppProcess process = new AppProcess(GetProcessId(created[0]));
+            CloseHandle(created[0]);
+            CloseHandle(created[1]);
+            return process;
+        }
     }
 
     public class AppWindow
@@ -608,14 +680,34 @@ function Test-Executable([string]$Path) {
     try { $stream.ReadByte() -eq 0x4D -and $stream.ReadByte() -eq 0x5A } finally { $stream.Dispose() }
 }
 
+function Format-Literal([string]$Text) {
+    "'" + ($Text -replace '[''\u2018-\u201B]', '$0$0') + "'"
+}
+
+# Return code that runs a script as -File does, but prints UTF-8. Like a batch file, it fails if the
+# program on its last line is missing.
+function Format-ScriptCall([string]$Path, [string[]]$Arguments) {
+    $words = foreach ($argument in $Arguments) {
+        if ($argument -match '^--?[a-z]\w*(:\$(true|false))?\z') { $argument }
+        elseif ($argument -match '^(-[a-z]\w*:)(.+)\z') { $Matches[1] + (Format-Literal $Matches[2]) }
+        else { Format-Literal $argument }
+    }
+    $lastLine = [IO.File]::ReadAllText($Path).TrimEnd().Split("`n").Count
+    @(
+        'try { [Console]::OutputEncoding = [Text.UTF8Encoding]::new($false) } catch { $Error.Clear() }'
+        ". $(Format-Literal $Path) $words"
+        'if (-not $?) { Set-StrictMode -Off; if ($LASTEXITCODE) { exit $LASTEXITCODE } else { exit 1 } }'
+        'Set-StrictMode -Off'
+        '$isMissing = $Error[0].FullyQualifiedErrorId -eq ''CommandNotFoundException'''
+        'exit [int]($isMissing -and $Error[0].InvocationInfo.ScriptLineNumber -eq {0})' -f $lastLine
+    ) -join '; '
+}
+
 # Return the program that runs a file, and its first arguments.
 function Resolve-Command([string]$Path) {
     $type = [IO.Path]::GetExtension($Path)
     if ($type -in '', '.exe', '.cmd', '.bat' -or (Test-Executable $Path)) {
         return $Path
-    }
-    if ($type -eq '.ps1') {
-        return (Get-Process -Id $PID).Path, '-NoProfile', '-NonInteractive', '-ExecutionPolicy', 'Bypass', '-File', $Path
     }
     $program = [Preflight.FileType]::FindProgram($type)
     if ($type -eq '.jar') {
@@ -635,16 +727,20 @@ function Resolve-Command([string]$Path) {
     $program, $Path
 }
 
-function Start-Command([psobject]$Settings) {
+function New-StartInfo([psobject]$Settings) {
     $file = Find-Program $Settings
     if (-not $file) {
         throw "$($Settings.command) was not found"
     }
-    $program, $leading = Resolve-Command $file
-    $line = @(
-        foreach ($argument in $leading) { Format-Argument $argument }
-        foreach ($argument in $Settings.args) { Format-Argument $argument }
-    ) -join ' '
+    $program, $arguments = @(if ($file -like '*.ps1') {
+        (Get-Process -Id $PID).Path, '-NoProfile', '-NonInteractive', '-ExecutionPolicy', 'Bypass', '-Command'
+        Format-ScriptCall $file $Settings.args
+    }
+    else {
+        Resolve-Command $file
+        foreach ($argument in $Settings.args) { "$argument" }
+    })
+    $line = @(foreach ($argument in $arguments) { Format-Argument $argument }) -join ' '
     $start = [Diagnostics.ProcessStartInfo]::new($program, $line)
     $folder = if ([IO.Directory]::Exists($Settings.folder)) { $Settings.folder } else { $env:USERPROFILE }
     $start.WorkingDirectory = [IO.Path]::GetFullPath($folder)
@@ -654,12 +750,41 @@ function Start-Command([psobject]$Settings) {
     $start.RedirectStandardError = $true
     $start.EnvironmentVariables['PYTHONUNBUFFERED'] = '1'  # or a crash loses the last lines
     $start.EnvironmentVariables['PYTHONIOENCODING'] = 'utf-8'  # or printing to a pipe can fail
+    $start.EnvironmentVariables['NO_COLOR'] = '1'  # a program may take the log for a terminal
     if ($variables = Read-Json 'environment.json') {
         foreach ($variable in $variables.PSObject.Properties) {
             $start.EnvironmentVariables[$variable.Name] = $variable.Value
         }
     }
-    [Diagnostics.Process]::Start($start)
+    $start
+}
+
+function Start-Unbuffered([Diagnostics.ProcessStartInfo]$Start) {
+    $variables = foreach ($key in $Start.EnvironmentVariables.get_Keys()) { "$key=$($Start.EnvironmentVariables[$key])" }
+    $line = "`"$($Start.FileName)`" $($Start.Arguments)".TrimEnd()
+    $pipes = foreach ($stream in 1, 2) {
+        [IO.Pipes.AnonymousPipeServerStream]::new([IO.Pipes.PipeDirection]::In, [IO.HandleInheritability]::Inheritable)
+    }
+    try {
+        $output, $errors = foreach ($pipe in $pipes) { $pipe.ClientSafePipeHandle.DangerousGetHandle() }
+        [Preflight.UnbufferedProgram]::Start($line, $Start.WorkingDirectory, [string[]]$variables, $output, $errors)
+        $pipes
+    }
+    finally {
+        foreach ($pipe in $pipes) { $pipe.DisposeLocalCopyOfClientHandle() }
+    }
+}
+
+# Return the new process and its two output streams. A shell gets plain pipes, since a table that it
+# handed on could override the redirections in its script.
+function Start-Command([psobject]$Settings) {
+    $start = New-StartInfo $Settings
+    if ($start.FileName -like '*.exe' -and [IO.Path]::GetFileNameWithoutExtension($start.FileName) -notin $Shells) {
+        try { return Start-Unbuffered $start }
+        catch { Write-Log "trying again with buffered output: $($_.Exception.GetBaseException().Message)" }
+    }
+    $process = [Diagnostics.Process]::Start($start)
+    [Preflight.AppProcess]::new($process.Id), $process.StandardOutput.BaseStream, $process.StandardError.BaseStream
 }
 
 function Test-Server([Uri]$Page) {
@@ -722,30 +847,33 @@ function Read-TaskDialog([IntPtr]$Handle) {
     }
 }
 
-# Return an error box whose program has no other kind of window.
-function Find-ErrorBox([object[]]$Windows) {
+# Return an error box that came with the start, or whose program has no other kind of window. Any
+# other may be the answer to a visitor.
+function Find-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
     $working = @(foreach ($window in $Windows) {
         if ($window.IsGraphical -and -not $window.IsErrorBox()) {
             $window.ProcessId
         }
     })
     foreach ($window in $Windows) {
-        if ($window.ProcessId -notin $working -and $window.IsErrorBox()) {
-            return $window
+        $box = $Boxes[$window.Handle]
+        if (($box.isEarly -or $window.ProcessId -notin $working) -and $window.IsErrorBox()) {
+            return $box
         }
     }
 }
 
-# Log each new error box, even one over a window that works. Keep its short text in a map by handle.
-function Write-ErrorBox([hashtable]$Texts, [object[]]$Windows) {
+# Log each new error box, even one over a window that works. Keep it in a map by handle.
+function Write-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
     foreach ($window in $Windows) {
-        if (-not $Texts.ContainsKey($window.Handle) -and $window.IsErrorBox()) {
+        if (-not $Boxes.ContainsKey($window.Handle) -and $window.IsErrorBox()) {
             $text = $window.ReadMessage()
             if ($window.IsTaskDialog()) {
                 $text += " $(Read-TaskDialog $window.Handle)"
             }
             Write-Log "it shows a message box: $text"
-            $Texts[$window.Handle] = ($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...'
+            $text = ($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...'
+            $Boxes[$window.Handle] = @{ text = $text; isEarly = (Get-Clock) - $Status.started -lt $StableSeconds }
         }
     }
 }
@@ -840,16 +968,37 @@ function Test-LastStepFailed([object]$Command) {
     $Command.Name -in $Shells -and $Command.LastChild.ExitCode -and -not $Command.LastChild.IsSystemTool
 }
 
-# Return whether a script has left nothing but a "pause", or only helpers after its last program failed.
-# A window of half the screen is no helper.
+# Return whether a script has left nothing but a "pause", or only helpers after its last program.
+# If that failed, a window of half the screen is no helper. If it served for a while and ended with 0,
+# no window is, and nothing that it may have started.
 function Test-OnlyHelpers([hashtable]$Run) {
-    $command = $Run.command
+    $command, $last = $Run.command, $Run.command.LastChild
     $programs = @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' })
-    $isAtEnd = if ($command.Ended) { $command.LastChild.Ended -le $command.Ended } else { $command.Name -eq 'cmd' }
+    $isAtEnd = if ($command.Ended) { $last.Ended -le $command.Ended } else { $command.Name -eq 'cmd' }
     if ($isAtEnd -and (Test-LastStepFailed $command)) {
         $programs = @($programs | Where-Object { 2 * $_.Area -ge [Preflight.AppWindow]::ScreenArea() })
     }
+    elseif ($isAtEnd -and $command.Name -in $Shells -and $last -and -not $last.IsSystemTool -and $last.EndedAfter($HealthySeconds)) {
+        $programs = @($programs | Where-Object { $_.Area -or $_.Parent -eq $last })
+    }
     -not $programs.Count
+}
+
+# Notice that a script has started its failed program again, with no window left. The uptime begins
+# anew. A short run is no crash, since the script may be polling for a device or a server.
+function Update-ScriptRestart([hashtable]$Run) {
+    $old, $new = $Run.program, $Run.command.LastProgram
+    $Run.program = $new
+    $isRepeated = $Run.command.Name -in $Shells -and $old -and $old -ne $new -and $old.Name -eq $new.Name
+    $hasFailed = $old.ExitCode -and -not $old.IsInBackground -and ($old.HasFailed -or $old.ExitCode -ne $StopProcessCode)
+    if (-not $isRepeated -or -not $hasFailed -or ($Run.living.Values | Where-Object { $_.Area })) {
+        return
+    }
+    $cause = Format-ExitCode $old.ExitCode
+    Write-Log "the script runs $($old.Name) again after $cause"
+    $Status.started = Get-Clock
+    if ($old.EndedAfter($HealthySeconds) -and -not (Get-Obstacle)) { Add-Crash $cause (Get-FirstStart) }
+    else { Write-Status }
 }
 
 # Take note of the processes that have ended. Return the exit code and the time once the exhibit is
@@ -888,13 +1037,14 @@ function Find-End([hashtable]$Run) {
 function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
     $run = @{ command = $Command; living = $Living; lastEnd = @{ code = 0; time = Get-Clock } }
     $focus = @{}
-    $boxTexts = @{}
+    $boxes = @{}
     $probeDue = 0
     while (-not (Test-NewRequest)) {
         Add-NewProcess $Living
         if ($end = Find-End $run) {
             return $end
         }
+        Update-ScriptRestart $run
         if ($MissingPage -and (Get-Clock) -ge $probeDue -and -not (Test-File 'log/paused')) {
             if (Test-Server $MissingPage) {
                 Write-Log "$($MissingPage.Authority) answers now: starting the browser again"
@@ -909,9 +1059,9 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
         }
         Update-Focus $focus $windows
         $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
-        $box = Find-ErrorBox $windows
-        Write-ErrorBox $boxTexts $windows
-        if ($box) { Set-Phase 'error-box' $boxTexts[$box.Handle] }
+        Write-ErrorBox $boxes $windows
+        $box = Find-ErrorBox $boxes $windows
+        if ($box) { Set-Phase 'error-box' $box.text }
         elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
         else { Set-Phase 'windowless' }
     }
@@ -929,11 +1079,10 @@ function Invoke-App {
         }
         $Status.started = Get-Clock
         Write-Log "starting $($settings.command)"
-        $process = Start-Command $settings
-        $living[$process.Id] = [Preflight.AppProcess]::new($process.Id)
-        $readers += [Preflight.AppLog]::Follow($LogFile, $process.StandardOutput.BaseStream)
-        $readers += [Preflight.AppLog]::Follow($LogFile, $process.StandardError.BaseStream)
-        $end = Watch-App $living[$process.Id] $living $missingPage
+        $process, $streams = Start-Command $settings
+        $living[$process.Id] = $process
+        $readers = foreach ($stream in $streams) { [Preflight.AppLog]::Follow($LogFile, $stream) }
+        $end = Watch-App $process $living $missingPage
         if ($end -and ($end.code -or $end.time - $Status.started -lt $HealthySeconds)) {
             Format-ExitCode $end.code
         }
