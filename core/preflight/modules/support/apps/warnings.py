@@ -31,10 +31,11 @@ def build_warnings(
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
         )
-        if owner and any(dest.entries[name.rstrip("/")].uid != owner for name in unknown):
+        foreign = [name for name in unknown if dest.entries[name.rstrip("/")].uid != owner]
+        if owner and foreign:
             yield (
                 f"some of the other files in {goal.path} do not belong to the app's account: "
-                "use chown on those that the app must write"
+                f"{_some(foreign)}; use chown -R on those that the app must write"
             )
     excludes, dropped = Excludes(goal.exclude), installed.found_in(dest).keys() - items.keys()
     if released := sorted(

@@ -25,6 +25,7 @@ HEALTHY_S=15      # at this age an app is up, and exit code 0 is no crash
 STABLE_S=60       # by this age an app has opened its window; an earlier crash delays the next start
 HOUR_S=3600       # of the health rule
 WINDOW_S=30       # behind a script, from the end of one window to the next
+SERVER_S=20       # for a script's server to listen again
 MAX_DELAY_S=60
 HOLD_S=300
 PATIENCE_S=120    # for a launcher or an app to come up
@@ -252,9 +253,44 @@ owes_window() {
   $window_due
 }
 
-# Return when the exhibit has ended. Set $code if the command has, and $cause unless all went well.
+is_shell_script() { head -c 256 "$1" 2>/dev/null | head -n 1 | grep -aqE '^#!.*\b(ba|da|z)?sh\b'; }
+program_file() { case $program in /*) printf '%s\n' "$program" ;; *) printf '%s\n' "$folder/$program" ;; esac; }
+
+# Print the port, in hexadecimal, and the inode of each TCP socket that listens.
+listeners() { cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A" { sub(/.*:/, "", $2); print $2, $10 }'; }
+
+helper_ports() {
+  sockets=$(
+    for pid in $(processes); do
+      is_in_background "$pid" && ! has_window "$pid" && readlink "/proc/$pid"/fd/*
+    done 2>/dev/null
+  )
+  case $sockets in *socket:*) ;; *) return ;; esac
+  listeners | while read -r port inode; do
+    case $sockets in *"socket:[$inode]"*) echo "$port" ;; esac
+  done
+}
+
+# A helper may end when its job is done, but a server may not. Succeed, and set $port, if one is gone.
+has_lost_server() {
+  if [ $((now - started)) -lt $STABLE_S ] && is_shell_script "$(program_file)"; then
+    for port in $(helper_ports); do
+      case $ports in *"$port"*) ;; *) ports="$ports $port"; log "a helper listens on port $((0x$port))" ;; esac
+    done
+  fi
+  for port in $ports; do
+    listeners | grep -q "^$port " && continue
+    [ $((now - listened)) -ge $SERVER_S ]
+    return
+  done
+  listened=$now
+  return 1
+}
+
+# Return when the exhibit or its server has ended.
+# Set $code if the command has, and $cause unless all went well.
 watch_command() {
-  code= cause= exhibit= closed= passed=0 awaited=false window_due=false
+  code= cause= exhibit= closed= passed=0 awaited=false window_due=false ports= listened=$now
   [ "$(cat "$state/$name.window" 2>/dev/null)" != "$command_line" ] || window_due=true
   window_noted=$window_due
   while tick; do
@@ -281,7 +317,11 @@ watch_command() {
       fi
     fi
 
-    if [ -n "$exhibit" ] || [ -z "$closed$code" ]; then
+    if [ $((ticks % 3)) = 0 ] && has_lost_server; then
+      cause="its server on port $((0x$port)) ended"
+      log "$cause"
+      return
+    elif [ -n "$exhibit" ] || [ -z "$closed$code" ]; then
       [ -z "$code" ] || cause="its window closed" # only its parent learns its exit code
       remember_window
       if owes_window "$1"; then report windowless; else report running; fi
@@ -724,6 +764,18 @@ print_other_copies() {
   done
 } 2>/dev/null
 
+# Only a program's parent learns how it ended. Print advice if the command is a script that outlives
+# its programs: from outside, a crash there looks like the end of a film or of a finished job.
+print_hidden_crashes() {
+  read_settings "$app/next" && is_shell_script "$(program_file)" || return 0
+  lines=$(sed -E 's/(^|\s)#.*//; /^\s*$/d' "$(program_file)")
+  if printf '%s\n' "$lines" | grep -qE '\bwhile +(true|:|\[ 1 \]|sleep [0-9.]+) *(;|$)'; then
+    printf '%s\n' "$program has an endless loop, which hides crashes from health: remove it, since an app that ends is restarted"
+  elif printf '%s\n' "$lines" | tail -n 1 | grep -qE '(^|[;&])\s*(wait|sleep +\w+|tail -f .*|read( .*)?)\s*$'; then
+    printf '%s\n' "$program ends by waiting, which can hide a failed start from health: end it with 'exec PROGRAM'"
+  fi
+}
+
 # During a pause, an app that we closed would not come back.
 refuse_if_paused() {
   [ ! -e "$paused" ] || die "$name is paused: run 'preflight-app resume' first"
@@ -935,6 +987,7 @@ control() {
     restart) restart ;;
     program) print_program ;;
     other-copies) print_other_copies ;;
+    hidden-crashes) print_hidden_crashes ;;
     stop) write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
     health) find_account || die "$name has not been started"; as_account own-health ;;
@@ -950,7 +1003,7 @@ control() {
 }
 
 case $verb in
-  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hold | release | renew) control ;;
+  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hidden-crashes | hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause)
     refuse_name
