@@ -337,6 +337,14 @@ def test_jar_is_a_build_and_a_command(exhibit):
     assert exhibit.status()["build"].startswith("show.jar ")
 
 
+def test_appimage_runtime_outlives_its_app_to_clean_up(exhibit):
+    exhibit.build("1", **{"Show.AppImage": Path("/bin/sh").read_bytes()})
+    exhibit.deploy(command="Show.AppImage", args=["-c", "sh ./app; mv unsaved cleaned"])
+    exhibit.has_run("1")
+    exhibit.control("stop", "show")
+    assert (exhibit.dest / "cleaned").exists()
+
+
 def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
     first = exhibit.build("1")
     exhibit.deploy()

@@ -127,13 +127,16 @@ has_processes() { find_process || find_process; }
 
 is_among() { case " $2 " in *[!0-9]"$1"[!0-9]*) ;; *) return 1 ;; esac; }
 
+# It passes no signal on. It serves the app's files until the app ends, and then cleans up.
+is_appimage_runtime() { case $(readlink "/proc/$1/exe") in *.[Aa]pp[Ii]mage) ;; *) return 1 ;; esac; }
+
 # A program closes its own children, in the order that saves their data. A shell does not. A filter
 # such as tee ends with its input, and the app may still print while it saves.
 is_closed_by_another() {
-  read_process "$1" || return 0
+  read_process "$1" && ! is_appimage_runtime "$1" || return 0
   case $comm in tee | cat | ts | logger | grep | sed | *awk) [ ! -p "/proc/$1/fd/0" ] || return 0 ;; esac
   while is_among "$parent" "$pids"; do
-    is_shell "$parent" && read_process "$parent" || return 0
+    { is_shell "$parent" || is_appimage_runtime "$parent"; } && read_process "$parent" || return 0
   done
   return 1
 }
