@@ -417,6 +417,7 @@ def test_failures_leave_the_app_running(exhibit):
     assert "strat is neither in" in exhibit.deploy(code=1, command="strat")
     exhibit.has_run("1")
     exhibit.build("2")
+    assert "unless the new build brings it" in exhibit.deploy(verb="check", command="strat")
     (exhibit.dest / "app").write_bytes(APP + b"# mine")
     exhibit.saved.symlink_to("home")
     assert "replaced by a link" in exhibit.deploy(code=1)

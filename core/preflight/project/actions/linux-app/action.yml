@@ -137,10 +137,11 @@ tasks:
       args:
         - -c
         - |
-          [ "$NEW_BUILD" = false ] && [ -e "/etc/preflight/apps/$NAME/settings" ] || exit 0
+          [ -e "/etc/preflight/apps/$NAME/settings" ] || exit 0
           PATH=$PATH:/snap/bin:/usr/games
           [ -f "$FOLDER/$PROGRAM" ] || [ -f "$(command -v "$PROGRAM")" ] && exit
-          echo "$PROGRAM is neither in $FOLDER nor in the PATH: check command" >&2
+          [ "$NEW_BUILD" = false ] || doubt=", unless the new build brings it"
+          echo "$PROGRAM is neither in $FOLDER nor in the PATH: check command$doubt" >&2
           exit 1
 
   # Before the first apply, a check finds no launcher to ask.
