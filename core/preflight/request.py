@@ -30,7 +30,8 @@ from preflight.plan.completed_tasks import (
     task_statuses,
     unfinished_tasks,
 )
-from preflight.plan.review import VERSION, Review
+from preflight.plan.review import Review
+from preflight.plan.review_formats import VERSION
 from preflight.plan.waves import follow_rollout
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.parsing.text_file import read_limited

@@ -28,7 +28,8 @@ from preflight.events import (
     TargetUnreachableEvent,
     TaskFinished,
 )
-from preflight.plan.review import VERSION, Review
+from preflight.plan.review import Review
+from preflight.plan.review_formats import VERSION
 from preflight_tui.views.outlook import deleted_paths, is_waiting
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
@@ -126,6 +127,7 @@ class Differences:
         self._approved: dict[str, set[str]] = {}
         self._actions: dict[str, PlannedAction] = {}
         self._names: dict[str, str] = {}
+        self._checked_at = ""
         self._health: dict[str, str] = {}
         self.health_checks: dict[str, None] = {}
         """The names of the health checks, which an apply runs too."""
@@ -257,10 +259,13 @@ class Differences:
                 if self.is_approved(group, target):
                     approved.setdefault(target, {})[group.task] = fingerprint
         review = Review(run_id=run_id, approved=approved, seen=seen, version=VERSION)
-        if review.oldest_version < 5:  # the record of an earlier release has no such digests
+        if not review.oldest_format.consequences:  # the record is from an earlier release
             return review
         return msgspec.structs.replace(
-            review, health=dict(self._health), unreachable=sorted(self._unreachable)
+            review,
+            health=dict(self._health),
+            unreachable=sorted(self._unreachable),
+            checked_at=self._checked_at,
         )
 
     def _qualified_name(self, task: str, name: str) -> str:
@@ -269,6 +274,7 @@ class Differences:
         return ": ".join([*(self._actions[key].name for key in actions), name])
 
     def _finish_task(self, event: TaskFinished) -> None:
+        self._checked_at = self._checked_at or event.ts
         item_changes = self._items.pop((event.target, event.task), [])
         changes = item_changes or event.changes
         labels = self._labels.pop((event.target, event.task), [])

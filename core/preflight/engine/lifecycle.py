@@ -153,7 +153,7 @@ class Engine:
                 is_retry=request.retry is not None,
             )
         if request.review is not None:
-            self._warnings += request.review.warnings()
+            self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():
             self._warnings.append(
                 f"run {earlier} has already applied this review, so its commands may run again: "
@@ -302,6 +302,7 @@ class Engine:
             emit=self.bus.emit,
             read_only=read_only or bool(key_problem),
             key_problem=key_problem,
+            review=prepared.request.review,
             others=prepared.other_playbooks(Digests(key)),
             definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )

@@ -181,7 +181,6 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     run_has_secrets: bool = False
     item_index: int = 0
     loop_notes: dict[str, object] = {}  # shared by all items
-    review_notes: dict[str, object] | None = None  # shared by a target's tasks in a reviewed apply
     item_output: Callable[[int], Output] | None = None
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state

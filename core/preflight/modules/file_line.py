@@ -74,13 +74,11 @@ other encoding are left alone. A file whose lines end with CR alone can be edite
 
 from __future__ import annotations
 
-import hashlib
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Annotated, Literal, NamedTuple, cast
+from typing import Annotated, Literal, cast
 
 import msgspec
 from msgspec import Meta
@@ -149,34 +147,6 @@ _CONFLICTS = {
 _CONTEXT_LINES = 3
 
 
-class _Edits(NamedTuple):
-    original: bytes | None
-    result_digest: bytes
-
-
-def before_own_edits(file: PathState, ctx: TaskContext) -> bytes | None:
-    """Return the content without this run's edits, or as it is if anything else has changed it."""
-    edits = cast("_Edits | None", (ctx.review_notes or {}).get(file.real_path))
-    if edits and file.content is not None and edits.result_digest == _digest(file.content):
-        return edits.original
-    return file.content
-
-
-def note_own_edit(file: PathState, content: bytes, ctx: TaskContext) -> None:
-    """Remember that this run has written ``content``, if it applies an older review."""
-    if ctx.review_notes is not None:
-        ctx.review_notes[file.real_path] = _Edits(before_own_edits(file, ctx), _digest(content))
-
-
-def changed_lines(old: bytes, new: bytes) -> tuple[Counter[bytes], Counter[bytes]]:
-    before, after = Counter(old.splitlines()), Counter(new.splitlines())
-    return before - after, after - before
-
-
-def _digest(content: bytes) -> bytes:
-    return hashlib.sha256(content).digest()
-
-
 class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: Path_
     """The file. A missing file is created, unless the task uses `replace`."""
@@ -243,16 +213,11 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
 @dataclass
 class TextFile:
-    """A file with its content, and the ``path`` to report and to write to.
-
-    ``original`` is the content before this run's edits. It differs only under a review of
-    version 4 or older, which showed each edit against that content.
-    """
+    """A file with its content, and the ``path`` to report and to write to."""
 
     path: str
     file: PathState
     params: FileLineParams
-    original: bytes | None
 
     @cached_property
     def edited(self) -> Edited:
@@ -265,17 +230,6 @@ class TextFile:
             return self.params.edit.apply(self.file.content or b"")
         except ValueError as exc:
             raise ModuleError(f"{self.params.path} {exc}") from exc
-
-    def as_reviewed(self) -> tuple[bytes | None, bytes]:
-        """Return the old and new content, based on ``original`` if the same lines change there."""
-        old, new = self.file.content, self.edited.content
-        if self.original != old:
-            with suppress(ValueError):
-                shown = self.params.edit.apply(self.original or b"").content
-                same = changed_lines(self.original or b"", shown) == changed_lines(old or b"", new)
-                if same and shown != self.original:
-                    return self.original, shown
-        return old, new
 
 
 class FileLineModule(StateModule[FileLineParams, TextFile]):
@@ -326,7 +280,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         if state.edited.content == (file.content or b""):
             return Diff()
         expect_writable(path, file)
-        old, new = state.as_reviewed()
+        old, new = file.content, state.edited.content
         missing, old = old is None, old or b""
         if max(len(old), len(new)) > MAX_SHOWN_BYTES:
             old, new = _excerpts(old, new)
@@ -353,7 +307,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
                 content=content.data,
                 private=file.private or content.is_private,
             )
-            other = TextFile(state.path, other_file, params, content.data)
+            other = TextFile(state.path, other_file, params)
             return self.check_result(params, other, self.diff(params, other), ctx)
 
         leaves = state.edited.content if diff.changes else file.content
@@ -388,7 +342,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         await Permissions().take_over(file, ctx)
         verify = "" if is_windows(ctx) else path_script(path, ctx, sha256=ANY)
         result = await put_content(path, content, None, ctx, then=verify)
-        note_own_edit(file, state.edited.content, ctx)
         message = f"{'created' if file.content is None else 'changed'} {path}"
         if result is None or (after := parse_path(path, result)).content is None:
             return Applied(message=message)
@@ -402,7 +355,7 @@ async def text_file(
     if file.content is None and file.size and file.size <= MAX_BYTES:
         content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
         file = msgspec.structs.replace(file, content=content)
-    return TextFile(path, file, params, before_own_edits(file, ctx))
+    return TextFile(path, file, params)
 
 
 def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:

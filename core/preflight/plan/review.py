@@ -3,26 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Set
 from typing import NamedTuple
 
 import msgspec
 
-VERSION = 6
-"""Each earlier version lacks what the next one added:
-
-6. clues, secrets with computed names, paths behind a switched link, and folders that are pruned
-5. tasks that wait for others, what a change deletes, and health checks
-4. a plugin's own files; only the fingerprints of plugins had this version
-3. conditions, the order of tasks, the login, and the modes of sources
-2. sources, secrets and the list of unticked changes; version 1 had only masked params and diffs
-"""
+from preflight.plan.review_formats import VERSION, Format
 
 NOT_CHECKED_YET = "cannot be checked until earlier changes are applied"
 """Marks the error of a task that only waits, in the records of all releases."""
 
 _FINGERPRINT = re.compile(
     r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
+    r"(?::([0-9a-f]+))?"
 )
 
 
@@ -32,9 +25,10 @@ class Fingerprint(NamedTuple):
     ``key_id`` identifies the key of both digests, and is empty if no secret is involved.
     ``unchecked`` has the indexes of the items that were not checked. ``waits`` means that the
     review showed the task's result as not yet known, and ``builds`` that its diff assumed the
-    changes of earlier tasks. The *rest* are short digests of single inputs and files. They decide
+    changes of earlier tasks. The *clues* are short digests of single inputs and files. They decide
     nothing, but let a refusal name what differs. ``prunable`` is a digest of the paths from which a
-    later result picks what the task deletes, if there are any.
+    later result picks what the task deletes, if there are any. ``changing`` has the indexes of
+    the items that were shown as changes; versions before 7 did not record them.
     """
 
     key_id: str
@@ -47,13 +41,23 @@ class Fingerprint(NamedTuple):
     input_clues: str = ""
     target_clues: str = ""
     prunable: str = ""
+    changing: Set[int] = frozenset()
+
+    @property
+    def format(self) -> Format:
+        return Format.of(self.version)
+
+    @property
+    def showed_change(self) -> bool:
+        """Whether the task was approved as a change, and not just in case it is needed."""
+        return bool(self.changing) or not (self.waits or self.builds)
 
     def __str__(self) -> str:
         digests = f"{self.key_id}.{self.inputs}.{self.diff}"
         flags = ("w" if self.waits else "") + ("b" if self.builds else "")
         clues = f"{self.input_clues}:{self.target_clues}"
-        bits = sum(1 << index for index in self.unchecked)
-        return f"{digests}.{bits:x}.v{self.version}{flags}:{clues}:{self.prunable}"
+        unchecked, changing = _to_bits(self.unchecked), _to_bits(self.changing)
+        return f"{digests}.{unchecked}.v{self.version}{flags}:{clues}:{self.prunable}:{changing}"
 
     @classmethod
     def parse(cls, text: str) -> Fingerprint | None:
@@ -61,11 +65,30 @@ class Fingerprint(NamedTuple):
         match = _FINGERPRINT.fullmatch(text)
         if match is None:
             return None
-        key_id, inputs, diff, bits, version, waits, builds, *rest = match.groups("")
-        digits = reversed(f"{int(bits, 16):b}")
-        unchecked = {index for index, digit in enumerate(digits) if digit == "1"}
-        flags = bool(waits), bool(builds)
-        return cls(key_id, inputs, diff, unchecked, int(version or 2), *flags, *rest)
+        key_id, inputs, diff, unchecked, version, waits, builds, *rest = match.groups("")
+        input_clues, target_clues, prunable, changing = rest
+        return cls(
+            key_id,
+            inputs,
+            diff,
+            _from_bits(unchecked),
+            int(version or 2),
+            bool(waits),
+            bool(builds),
+            input_clues,
+            target_clues,
+            prunable,
+            _from_bits(changing),
+        )
+
+
+def _to_bits(indexes: Set[int]) -> str:
+    return f"{sum(1 << index for index in indexes):x}"
+
+
+def _from_bits(text: str) -> set[int]:
+    digits = reversed(f"{int(text or '0', 16):b}")
+    return {index for index, digit in enumerate(digits) if digit == "1"}
 
 
 class Review(msgspec.Struct, frozen=True, kw_only=True):
@@ -85,6 +108,7 @@ class Review(msgspec.Struct, frozen=True, kw_only=True):
     version: int = 1
     unreachable: Sequence[str] = []
     encrypted_key: str = ""
+    checked_at: str = ""  # the timestamp of the check's first result
 
     def approval(self, target: str, task: str) -> str | None:
         """Return the text of a task's fingerprint, or ``None`` if it was not approved."""
@@ -95,21 +119,8 @@ class Review(msgspec.Struct, frozen=True, kw_only=True):
         return self.seen is None or task in self.seen.get(target, ())
 
     @property
-    def oldest_version(self) -> int:
-        """The version of the review, or of the check behind it if that is older."""
+    def oldest_format(self) -> Format:
+        """The format of the review, or of the check behind it if that is older."""
         texts = (text for tasks in self.approved.values() for text in tasks.values() if text)
         parsed = map(Fingerprint.parse, texts)
-        return min([self.version, *(found.version if found else 1 for found in parsed)])
-
-    def warnings(self) -> list[str]:
-        """Return a warning if the review is too old to bind a whole task."""
-        version = self.oldest_version
-        if version >= 3:
-            return []
-        unbound = "conditions or the login"
-        if version == 1:
-            unbound = "script files, secrets, plugins, become, or tasks whose check failed"
-        return [
-            f"this review was saved by an older version and does not cover {unbound}; "
-            "run check --save again to cover them"
-        ]
+        return Format.of(min([self.version, *(found.version if found else 1 for found in parsed)]))

@@ -84,6 +84,10 @@ class StateStore(Protocol):
         """
         ...
 
+    async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
+        """Note that an approved change of ``task``, to these loop ``items``, is already made."""
+        ...
+
     async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         """Take over the triggers that earlier runs left a handler; return ``None`` if not due.
 
@@ -146,7 +150,6 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     on_picture: Callable[[bytes], None] | None = None
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])
     """The registered results, by task key."""
-    review_notes: dict[str, object] = msgspec.field(default_factory=dict[str, object])
 
     def approval(self, task: str) -> str | None:
         """Return a task's approved fingerprint, which is empty if it could not be bound."""

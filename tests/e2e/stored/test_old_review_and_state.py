@@ -2,7 +2,8 @@
 
 seen.json comes from ``check --save``, and state.json from ``apply --skip-tags late`` with KEY.
 The reviews of version 2 come from ``check --save`` of commit d2946b7, and that of version 3 from
-commit 8d9817a. That of version 5 comes from commit 368f33d, with KEY.
+commit 8d9817a. That of version 5 comes from commit 368f33d, with KEY, and that of version 6 from
+commit 5ddf4e9.
 """
 
 import json
@@ -90,6 +91,19 @@ def test_review_of_version_5_applies_whole_or_not_at_all(tmp_path, edited):
     output = site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
     assert ("9 skipped" if edited else "9 changed") in output
     assert site.read("out/conf") == (None if edited else "volume=5\n")
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="the review binds the login, which was root")
+@pytest.mark.parametrize("edited", [False, True])
+def test_review_of_version_6_binds_the_contents_of_a_removed_folder(tmp_path, edited):
+    shutil.copytree(Path(__file__).with_name("review_5ddf4e9"), tmp_path, dirs_exist_ok=True)
+    site, cache = Site(tmp_path), tmp_path / "out/cache"
+    (cache / "seen").mkdir(parents=True)
+    cache.chmod(0o755)
+    if edited:
+        site.write("out/cache/added", "")
+    site.run("apply", "--reviewed", "seen.json", code=3 if edited else 0)
+    assert cache.exists() == edited
 
 
 def test_old_state_is_compared_and_its_due_handler_runs(site):

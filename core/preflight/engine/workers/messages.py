@@ -29,6 +29,7 @@ Method: TypeAlias = Literal[
     "end_turn",
     "before_check",
     "before_change",
+    "found_done",
     "adopt",
     "due_items",
     "unfinished",

@@ -64,6 +64,9 @@ class RemoteState:
         call = Call("before_change", target, task, items=items, paths=paths)
         return str(await self._main.ask(call) or "")
 
+    async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
+        await self._main.ask(Call("found_done", target, task, items=dict(items)))
+
     async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         causes = await self._main.ask(Call("adopt", target, handler))
         return cast("dict[str, list[str]] | None", causes)

@@ -145,6 +145,8 @@ class RemoteTargetRun(TargetRun):
                 return await state.before_check(self._name, call.task, call.items, call.paths)
             case "due_items" if state:
                 return await state.due_items(self._name, call.task)
+            case "found_done" if state:
+                return await state.found_done(self._name, call.task, call.items)
             case "adopt" if state:
                 return await state.adopt(self._name, call.task)
             case "unfinished" if state:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
 from contextlib import suppress
 
 from preflight.errors import PreflightError
@@ -46,3 +46,13 @@ def due_indexes(inputs: TaskInputs, digests: Digests, due_items: Iterable[str]) 
                 if digest in due and inputs.items.is_enabled(index):
                     indexes.add(index)
     return indexes
+
+
+def registered_items(
+    inputs: TaskInputs, digests: Digests | None, indexes: Set[int]
+) -> dict[int, str]:
+    """Return the digests of some items of a loop, if a handler may read its result."""
+    if digests is None or not inputs.items.is_loop or not inputs.spec.register:
+        return {}
+    items = enumerate(inputs.items.loop.values)
+    return {index: digests.of_value(item) for index, item in items if index in indexes}

@@ -15,8 +15,9 @@ from msgspec.structs import replace
 from preflight.errors import ConfigError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Become
-from preflight.plan.review import VERSION, Fingerprint
-from preflight.project.inventory.hosts import Host
+from preflight.plan import review_formats as formats
+from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import CURRENT, Format, not_covered, version_2_definition
 from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
@@ -30,39 +31,22 @@ from preflight.run.state.digests import significant_fields
 from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
 
-# An approval binds every field of a task, of its actions and of its host, except these.
-_EXEMPT_IN_TASK = frozenset(
-    {
-        *("name", "id", "file", "line"),  # labels; the key identifies the task
-        "tags",  # they select tasks, and the review holds the selection
-        *("params", "for_each", "become"),  # bound after rendering, without the password
-        "known",  # the declarations of an action's inputs, whose effect is in the params
-    }
-)
-_EXEMPT_IN_HOST = frozenset(
-    {
-        *("password", "private_key", "private_key_passphrase"),  # they only prove the login
-        "sudo_password",  # likewise
-        *("known_hosts_file", "ca_file"),  # paths that differ between controllers
-        *("vars", "groups"),  # they take effect through templates
-        *("platform", "mac", "timeout"),  # they do not affect a task
-    }
-)
-
 
 class BoundInputs:
-    """The digests of a task's inputs, as that ``version`` of fingerprints computes them."""
+    """The digests of a task's inputs, as far as the review's format ``binds`` them."""
 
     def __init__(
-        self, inputs: TaskInputs, context: TargetContext, hasher: Hasher, version: int = VERSION
+        self, inputs: TaskInputs, context: TargetContext, hasher: Hasher, binds: Format = CURRENT
     ) -> None:
         self._inputs = inputs
         self._context = context
         self._hasher = hasher
-        self._version = version
+        self._binds = binds
         self._templates: set[str] = set()
         # Built-in modules do not follow links to folders.
-        self.coverage = Coverage(modes=True, links=inputs.is_plugin) if version >= 3 else Coverage()
+        self.coverage = (
+            Coverage(modes=True, links=inputs.is_plugin) if binds.whole_task else Coverage()
+        )
         self.digests: list[str] = []
         self.items: set[int] = set()  # the indexes that the digests cover
         self.plugin: list[str] = []  # the digests of a plugin's program, config and own files
@@ -99,8 +83,8 @@ class BoundInputs:
         become, texts = _become_as_written(spec), self._texts()
         variables = self._used_variables(texts)
         strings = [*(text.text for text in texts), *texts_in(variables)]
-        names = secret_names(strings, self._context.secret_names if self._version >= 6 else ())
-        if secrets := self._secret_values(names):
+        known = self._context.secret_names if self._binds.indirect_names else ()
+        if secrets := self._secret_values(secret_names(strings, known)):
             hasher.needs_key = True
         with suppress(PreflightError):  # an invalid config fails the task itself
             await self._hash_plugin(lambda _: None)
@@ -116,17 +100,18 @@ class BoundInputs:
     def _definition(self, become: Become | None) -> list[str]:
         """Hash the task as it is written, the variables of its conditions, and its login."""
         spec = self._inputs.spec
-        if self._version < 3:
-            return version_2_definition(spec, self._context.host, become, self._hasher)
+        if not self._binds.whole_task:
+            groups = version_2_definition(spec, self._context.host, become.user if become else None)
+            return list(map(value_digest, groups))
         # What remains are the conditions, and the inputs of actions, which they can read.
         variables = self._used_variables(texts_of(replace(spec, name="", params={}, become=None)))
-        settings = significant_fields(spec, _EXEMPT_IN_TASK)
+        settings = significant_fields(spec, formats.EXEMPT_IN_TASK)
         account = become.user + become.share if become else None
         return [self._hasher.digest(settings, variables, *self._login(), account)]
 
     def _login(self) -> list[object]:
         uid = self._context.target.account.uid  # ssh_config can choose the user too
-        return [significant_fields(self._context.host, _EXEMPT_IN_HOST), uid]
+        return [significant_fields(self._context.host, formats.EXEMPT_IN_HOST), uid]
 
     async def _hash_source(self, param: str, name: str) -> str:
         self.sources[name] = await self._inputs.digest(name, self.coverage)
@@ -146,17 +131,14 @@ class BoundInputs:
             self._hasher.needs_key = True
         own_files = await run_in_thread(module.own_digests)
         self.plugin = [self._hasher.digest(await hash_source(module.executable), config)]
-        if own_files and self._version >= 4:
+        if own_files and self._binds.plugin_files:
             self.plugin.append(value_digest(own_files))
         elif own_files:
-            warn(
-                "this review was saved by an older version and does not cover the modules of "
-                f"plugin {self._inputs.spec.module}; run check --save again to cover them"
-            )
+            warn(not_covered(f"the modules of plugin {self._inputs.spec.module}"))
 
     def _name_parts(self, secrets: Mapping[str, object]) -> None:
         spec, variables = self._inputs.spec, self._used_variables(self._texts())
-        settings = significant_fields(spec, _EXEMPT_IN_TASK)
+        settings = significant_fields(spec, formats.EXEMPT_IN_TASK)
         title = f"the health check {spec.name or spec.module}" if spec.is_health else "the task"
         self.parts = {
             title: [settings, spec.params, spec.for_each, _become_as_written(spec)],
@@ -209,16 +191,3 @@ def require_same_inputs(
 
 def _become_as_written(spec: TaskSpec) -> dict[str, object]:
     return {name: value for name, value in (spec.become or {}).items() if name != "password"}
-
-
-def version_2_definition(
-    spec: TaskSpec, host: Host, become: Become | None, hasher: Hasher
-) -> list[str]:
-    """Hash the few settings of a task and its host that version 2 covered."""
-    settings = spec.timeout, spec.retries, spec.concurrency, spec.tolerates_failure
-    target = replace(host, template_name="").names()
-    del target["groups"]
-    digests = [value_digest([spec.module, settings, become.user if become else None, target])]
-    if spec.handles_result:
-        digests.append(hasher.digest(spec.changed_when, spec.failed_when, spec.read_only))
-    return digests

@@ -29,10 +29,8 @@ class ChangeGate:
         self._target = target
         self._allowed: dict[int, Summary] = {}
         self._after_other_items: set[int] = set()
-        self.losses: dict[str, str] = {}
-        """The stamps of what may be deleted or replaced, by path."""
-        self.collateral: set[str] = set()
-        """The names of what the review showed as removed along the way."""
+        self.losses: dict[str, str] = {}  # the stamps of what may be deleted or replaced, by path
+        self.collateral: set[str] = set()  # what the review showed as removed along the way
 
     def record(self, index: int, check: CheckResult | None, *, provisional: bool) -> None:
         """Record the first check of an item, or ``None`` if it failed."""

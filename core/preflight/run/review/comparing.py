@@ -6,7 +6,9 @@ from msgspec.structs import replace
 
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import CURRENT
 from preflight.run.context import TargetContext
+from preflight.run.inputs.state_digests import registered_items
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import require_same_inputs
 from preflight.run.review.hashing import changed_parts, clues_to, value_digest
@@ -19,12 +21,10 @@ _PARTLY_DONE = f"{CHANGED}, and needs only some of the approved changes now"
 
 class ComparingReview(RecordingReview):
     def __init__(self, context: TargetContext, inputs: TaskInputs, target: TargetReview) -> None:
-        super().__init__(context, inputs, target.pending)
-        self._target = target
         self.expected = expected = Fingerprint.parse(context.approval(inputs.spec.key) or "")
-        if expected is not None:
-            self._version = expected.version
-            self.may_run_after_all = True
+        super().__init__(context, inputs, target.pending, expected.format if expected else CURRENT)
+        self._target = target
+        self.may_run_after_all |= expected is not None
 
     async def bind(self, ctx: TaskContext) -> None:
         if self.expected is not None:
@@ -48,7 +48,7 @@ class ComparingReview(RecordingReview):
                     raise
                 if not spec.reads:
                     require_same_inputs(expected, self._bound, self._context)
-        elif not was_seen and self._forecast.needs_change:
+        elif not was_seen and self._forecast.changing:
             raise difference(findings.changed_names(), UNSEEN, findings.effects)
         elif not was_seen and self._waits_for and not (spec.read_only or spec.tolerates_failure):
             self._require_checked()
@@ -56,17 +56,27 @@ class ComparingReview(RecordingReview):
     async def _complete(self, ctx: TaskContext) -> None:
         """List the same paths as the review, even if more can be checked now."""
         findings, expected = self._findings, self.expected
-        if expected is None or expected.version < 5:
+        if expected is None or not self._binds.consequences:
             return
+        has_work = self._forecast.changing or findings.has_failed
+        if expected.showed_change and findings.checked and not has_work:
+            await self._report_done(expected)
         if expected.waits or expected.unchecked or findings.has_failed or self._bound is None:
-            links = self._pending.links if expected.version >= 6 else {}
+            links = self._pending.links if self._binds.indirect_names else {}
             await self._bind_as_written(ctx)
             await findings.list_uncertain(ctx, expected.unchecked, links, waits=expected.waits)
-            if expected.version >= 6:
+            if self._binds.indirect_names:
                 await self._list_unnamed_deletions(ctx)
         await findings.list_losses(ctx, expected.unchecked)
         if expected.waits:
             self._target.waiting[self._inputs.spec.key] = findings, ctx.become
+
+    async def _report_done(self, expected: Fingerprint) -> None:
+        """Tell the state that an approved change is made, since its handlers may not have run."""
+        context, key = self._context, self._inputs.spec.key
+        if context.state and key in context.state.tracked_tasks:
+            items = registered_items(self._inputs, context.digests, expected.changing)
+            await context.state.found_done(context.host.name, key, items)
 
     def _compare_with(self, expected: Fingerprint) -> None:
         inputs, findings, unchecked = self._inputs, self._findings, expected.unchecked
@@ -77,7 +87,9 @@ class ComparingReview(RecordingReview):
         if not is_checked:
             self._require_checked()
         # If its work is done, as after an interrupted apply, it has nothing to overwrite.
-        is_harmless = (findings.is_in_order or inputs.module.only_waits) and not inputs.spec.reads
+        has_work = findings.changing or findings.failure or findings.deleted
+        is_done = findings.was_checked and not (has_work or findings.behind_links)
+        is_harmless = (is_done or inputs.module.only_waits) and not inputs.spec.reads
         if not (is_harmless or (is_checked and self._finds_the_expected(expected, key))):
             names = changed_parts(key, self._input_parts(), expected.input_clues)
             names = names or changed_parts(key, findings.parts, expected.target_clues)

@@ -11,12 +11,13 @@ from preflight.events import Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects
 from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
 from preflight.interfaces.resources import path_resource
-from preflight.plan.review import VERSION, Fingerprint
+from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import CURRENT
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import BoundInputs, require_same_inputs
 from preflight.run.review.change_gate import ChangeGate
-from preflight.run.review.findings import Findings
+from preflight.run.review.findings import Findings, removals
 from preflight.run.review.hashing import Hasher, value_digest
 from preflight.run.review.old_formats import is_old
 from preflight.run.review.recording import MISSING_PREPARATION
@@ -45,12 +46,12 @@ class EnforcingReview(TaskReview):
         self._is_unticked = context.approval(key) is None and context.was_reviewed(key)
         self._expected = Fingerprint.parse(context.approval(key) or "")
         self._rehearsed = target.rehearsed.pop(key, None)
-        self.is_in_old_format = is_old(context.approval(key))
+        self._is_old = is_old(context.approval(key))
         hasher = Hasher(context.mask)
-        self._findings = Findings(inputs, hasher)
+        binds = self._expected.format if self._expected else CURRENT
+        self._findings = Findings(inputs, hasher, binds)
         self._gate = ChangeGate(target)
-        version = self._expected.version if self._expected else VERSION
-        self._bound = BoundInputs(inputs, context, hasher, version)
+        self._bound = BoundInputs(inputs, context, hasher, binds)
         self._waits = self._expected is not None and self._expected.waits
         self.rehearsed_check = self._rehearsed.check if self._rehearsed else None
         self._is_applying = False
@@ -102,11 +103,11 @@ class EnforcingReview(TaskReview):
         if self._inputs.module.is_command:
             return  # the review showed the task itself, without a diff
         index, losses = ctx.item_index, dict[str, str]()
-        if self.is_in_old_format:
+        if self._is_old:
             self._gate.collateral.update(check.collateral)  # part of the diff
         else:
-            removes = () if self._waits else check.removes
-            losses = {**check.stamps, **await self._findings.list_removed(removes, ctx)}
+            removed = removals(() if self._waits else check.removes)
+            losses = {**check.stamps, **await self._findings.stamp(removed, ctx)}
         runs_programs = self._inputs.effects({}).reach != "declared"
         self._gate.authorize(
             index, check, losses, after_failure=ctx.after_failure, runs_programs=runs_programs
@@ -123,10 +124,9 @@ class EnforcingReview(TaskReview):
         if not self._is_applying:
             copied.setdefault(index, {})[dest] = digest
             copied = self._rehearsed.findings.copied if self._rehearsed else copied
-        if dest in copied.get(index, {}):
-            allowed = {copied[index][dest]}
-        else:  # another item's check may have compared it
-            allowed = {copies[dest] for copies in copied.values() if dest in copies}
+        # Without a copy of its own, another item's check may have compared it.
+        checks = [copied[index]] if dest in copied.get(index, {}) else copied.values()
+        allowed = {copies[dest] for copies in checks if dest in copies}
         if allowed and digest not in allowed:
             raise difference([str(source)], CHANGED)
 
@@ -153,27 +153,30 @@ class EnforcingReview(TaskReview):
 
     async def _compare_findings(self, rehearsed: Rehearsed, ctx: TaskContext) -> None:
         findings, earlier, gate = self._findings, rehearsed.findings, self._gate
-        gate.losses, gate.collateral = earlier.losses, earlier.collateral
+        gate.losses = earlier.losses
+        gate.collateral = {name for item in earlier.changing.values() for name in item.collateral}
         for index, item in findings.changing.items():
-            is_same = findings.diffs[index] == earlier.diffs.get(index)
+            is_same = index in earlier.changing and item.digest == earlier.changing[index].digest
             if self._waits or index in rehearsed.unchecked or self._inputs.module.only_waits:
                 self._refuse_unnamed_losses(index, rehearsed)
                 gate.losses.update(item.stamps)
             elif not (is_same or index in self._on_own_content):
                 raise difference(item.names, CHANGED, findings.effects)
-        if self._may_find_foreign_files(earlier):
-            await findings.list_losses(ctx, set())
-            listed = set(map(path_resource, [*earlier.deleted, *findings.declared_paths()]))
-            if unseen := [path for path in findings.deleted if path_resource(path) not in listed]:
-                raise difference(sorted(unseen), DELETED, findings.effects)
+        await self._refuse_foreign_files(earlier, ctx)
 
-    def _may_find_foreign_files(self, earlier: Findings) -> bool:
-        """Return whether the unlisted files in a waiting task's paths are not this run's work."""
-        findings = self._findings
-        if not (earlier.behind_links or findings.places <= earlier.places):
-            return True  # a result, or a link that a program has switched, has led it elsewhere
-        is_touched = self._target.applied.overlapping(Effects(tuple(findings.effects.changes)))
-        return self._waits and bool(findings.effects.deletions) and not is_touched
+    async def _refuse_foreign_files(self, earlier: Findings, ctx: TaskContext) -> None:
+        """Refuse to delete a file that is neither in the review nor this run's work."""
+        findings, effects = self._findings, self._findings.effects
+        # A result, or a link that a program has switched, may have led the task to other folders.
+        is_elsewhere = not (earlier.behind_links or findings.places <= earlier.places)
+        is_touched = self._target.applied.overlapping(Effects(tuple(effects.changes)))
+        if is_elsewhere or (self._waits and effects.deletions and not is_touched):
+            await findings.list_losses(ctx, set())
+            covered = () if is_elsewhere else effects.deletions
+            paths = findings.outside_removed_folders(findings.deleted, covered)
+            listed = set(map(path_resource, [*earlier.deleted, *findings.declared_paths()]))
+            if unseen := [path for path in paths if path_resource(path) not in listed]:
+                raise difference(sorted(unseen), DELETED, effects)
 
     def _refuse_unnamed_losses(self, index: int, rehearsed: Rehearsed) -> None:
         """Let an item only add things if the review could not say which object it manages."""
@@ -182,7 +185,7 @@ class EnforcingReview(TaskReview):
         is_named = bool(changes) and changes <= rehearsed.changes
         is_named |= value_digest(args) in rehearsed.params
         is_named |= path_resource(item.deleted) in rehearsed.findings.prunable
-        is_unlisted = self.is_in_old_format and any(each.verb == "replaces" for each in changes)
+        is_unlisted = self._is_old and any(each.verb == "replaces" for each in changes)
         if item.deleted and (is_unlisted or not is_named):
             raise difference([item.deleted], DELETED)
         if changes and item.replaced and not is_named:

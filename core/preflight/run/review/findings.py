@@ -1,65 +1,66 @@
 """Hash what the check of a task found on the target: the second half of a fingerprint.
 
-That is the diff of each item, and a stamp of each file that is lost without appearing in the diff.
-For an item that could not be checked, it is the task's text and the stamps of its paths instead.
-
-A *stamp* is a file's size and modification time, not a hash. *Losses* are the stamps of the files
-that a change deletes or replaces. *Collateral* is the names of other things that it removes
-unasked, such as a conflicting package.
+That is the diff of each item, and a *stamp* (size and modification time) of each file that is lost
+without appearing in the diff. An item that was not checked has the stamps of its paths instead.
+The contents of a folder that is removed whole are shown, but not hashed: they may keep changing.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from preflight.errors import PreflightError
-from preflight.interfaces.effects import Effects, Reach, Touch, follow_links, on_path
-from preflight.interfaces.module import ItemResult, TaskContext
+from preflight.interfaces.effects import Effects, Reach, Touch, containers, follow_links, on_path
+from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
+from preflight.plan.review_formats import Format
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.hashing import Hasher, keyed_digest, value_digest
 
 
 class ChangingItem(NamedTuple):
-    """An item that needs a change. The first two fields name one such object, or are empty."""
+    """What is kept of an item that needs a change. The last three fields are ``CheckResult``'s."""
 
-    deleted: str
-    replaced: str
-    names: Sequence[str]
+    digest: str
+    whole_digest: str  # with what CheckResult.essential leaves out
+    names: Sequence[str]  # of all that it changes
+    shown: set[str]  # the names in its diff, which may be cut short
+    omitted: Sequence[str]  # a line for each written file that is not among them
+    deleted: str  # the name of one object that it deletes, if any
+    replaced: str  # likewise
     removes: Sequence[str]
     stamps: Mapping[str, str]
+    collateral: Sequence[str]
 
 
 class Findings:
-    """The checks of one task's items, by index."""
+    """One task's findings. ``add`` takes each item's check, and then ``list_*`` adds the files."""
 
-    def __init__(self, inputs: TaskInputs, hasher: Hasher) -> None:
+    def __init__(self, inputs: TaskInputs, hasher: Hasher, binds: Format) -> None:
         self._inputs = inputs
         self._hasher = hasher
-        self.was_checked = False
-        self.checked: set[int] = set()
+        self._binds = binds
         self._touches: dict[Touch, None] = {}
         self._reach: Reach = "declared"
-        self._uncertain: dict[str, str] = {}  # stamps by path
         self._links: list[tuple[Resource, str]] = []
-        self.behind_links: list[str] = []  # where its paths lead once the run has switched links
         self.parts: dict[str, object] = {}  # what was found, under the names for a refusal
-        self.places: set[Resource] = set()  # the paths as the target resolves them
-        self.deleted: set[str] = set()  # or at risk
-        self.prunable: set[Resource] = set()  # the paths from which a result picks what to delete
-        self.shown: set[str] = set()  # the paths in the diff, which may be cut short
-        self.added: set[str] = set()
-        self.altered: set[str] = set()
+        self.as_written: list[str] = []  # digests of a task that cannot be rendered yet
+        # The checks, by the index of their item:
+        self.was_checked = False
         self.failure: PreflightError | None = None  # the first
+        self.checked: set[int] = set()
         self.unchecked: set[int] = set()
         self.changing: dict[int, ChangingItem] = {}
-        self.diffs: dict[int, str] = {}
-        self.whole_diffs: dict[int, str] = {}  # with what CheckResult.essential leaves out
         self.copied: dict[int, dict[str, str]] = {}  # a plugin's sources, by destination
-        self.collateral: set[str] = set()
-        self.losses: dict[str, str] = {}
-        self.as_written: list[str] = []
+        # The files:
+        self.places: set[Resource] = set()  # the task's paths as the target resolves them
+        self.behind_links: list[str] = []  # where they lead once the run has switched links
+        self.deleted: set[str] = set()  # all that the task will or may delete
+        self.prunable: set[Resource] = set()  # those of them from which a later result picks
+        self.losses: dict[str, str] = {}  # stamps of what the changes delete or replace
+        self._uncertain: dict[str, str] = {}  # stamps of the paths that have no diff
 
     @property
     def effects(self) -> Effects:
@@ -70,12 +71,6 @@ class Findings:
     def has_failed(self) -> bool:
         return self.failure is not None
 
-    @property
-    def is_in_order(self) -> bool:
-        """Whether every item was checked and needs no change, and no other file is at risk."""
-        has_work = self.changing or self.has_failed or self.deleted or self.behind_links
-        return self.was_checked and not has_work
-
     def changed_names(self) -> list[str]:
         return [name for item in self.changing.values() for name in item.names]
 
@@ -84,7 +79,7 @@ class Findings:
 
     def add(self, result: ItemResult) -> Effects:
         """Record the check of an item, and return the item's effects."""
-        index, check = result.index, result.check
+        index = result.index
         self.was_checked = True
         effects = self._inputs.effects(self._inputs.items.known_args_of(index))
         paths = [touch.path for touch in effects.changes if touch.path]
@@ -101,31 +96,31 @@ class Findings:
             return effects
         self.checked.add(index)
         self.unchecked.discard(index)
-        if not result.needs_change:
-            return effects
-        changes = result.changes if check is None or check.essential is None else check.essential
-        self.parts.update((change.path, value_digest(change)) for change in changes if change.path)
-        self.shown.update(change.path for change in result.changes)
-        if paths:
-            self.deleted.update(change.path for change in changes if change.after is None)
-            self.added.update(change.path for change in changes if change.before is None)
-            self.altered.update(change.path for change in changes if change.before and change.after)
-        self.changing[index] = ChangingItem(
-            names=[change.path for change in changes if change.path],
+        if result.needs_change:
+            self._add_change(result, is_on_files=bool(paths))
+        return effects
+
+    def _add_change(self, result: ItemResult, *, is_on_files: bool) -> None:
+        check = result.check or CheckResult(needs_change=True)
+        changes = result.changes if check.essential is None else check.essential
+        files, shown = changes if is_on_files else [], {each.path for each in result.changes}
+        omitted = [each for each in files if each.after is not None and each.path not in shown]
+        self.parts.update((each.path, value_digest(each)) for each in changes if each.path)
+        self.deleted.update(each.path for each in files if each.after is None)
+        self._hasher.needs_key |= check.redacted not in (None, check.changes)
+        whole = self._hasher.digest(result.changes, result.message)
+        self.changing[result.index] = ChangingItem(
+            digest=whole if check.essential is None else self._hasher.digest(changes),
+            whole_digest=whole,
+            names=[each.path for each in changes if each.path],
+            shown=shown,
+            omitted=[f"also {'changes' if it.before else 'creates'} {it.path}" for it in omitted],
             deleted=next((each.path for each in result.changes if each.after is None), ""),
             replaced=next((each.path for each in result.changes if each.before is not None), ""),
-            removes=check.removes if check else (),
-            stamps=check.stamps if check else {},
+            removes=check.removes,
+            stamps=check.stamps,
+            collateral=check.collateral,
         )
-        whole = self._hasher.digest(result.changes, result.message)
-        self.diffs[index] = self.whole_diffs[index] = whole
-        if check is not None:
-            self.collateral.update(check.collateral)
-            if check.essential is not None:
-                self.diffs[index] = self._hasher.digest(check.essential)
-            if check.redacted not in (None, check.changes):
-                self._hasher.needs_key = True
-        return effects
 
     def add_unchecked_effects(self) -> None:
         """Add the effects of a task that was not checked at all, as far as they are known."""
@@ -136,24 +131,29 @@ class Findings:
         if self.has_failed and self._inputs.spec.reads and not self._inputs.spec.read_only:
             self._add_effects(Effects(reach="action"))  # an unknown param may name any path
 
-    async def list_removed(self, paths: Iterable[str], ctx: TaskContext) -> dict[str, str]:
-        """Stamp paths that are removed, and everything in them."""
-        touches = [touch for path in paths for touch in on_path("deletes", path)]
-        return await self._inputs.list_paths(touches, ctx)
+    def outside_removed_folders(self, paths: Iterable[str], touches: Iterable[Touch]) -> list[str]:
+        """Leave out the paths that the approval of a whole folder's removal covers."""
+        if self._binds.removed_contents:
+            return list(paths)
+        resource = partial(path_resource, windows=True)  # also splits paths such as %TEMP%\cache
+        removed = {resource(each.path) for each in touches if each.verb == "deletes"}
+        return [path for path in paths if removed.isdisjoint(containers(resource(path)))]
 
-    async def list_at_risk(
-        self, deletions: Sequence[Touch], ctx: TaskContext
-    ) -> tuple[dict[str, str], set[str]]:
-        """Return the stamps of all that ``deletions`` reach, and the paths that may go."""
+    async def stamp(
+        self, deletions: Sequence[Touch], ctx: TaskContext, *, show: bool = False
+    ) -> dict[str, str]:
+        """Return the stamps that bind ``deletions``. ``show`` adds their files to ``deleted``."""
         stamps = await self._inputs.list_paths(deletions, ctx)
-        return stamps, stamps.keys() - {each.path for each in deletions if each.verb != "deletes"}
+        if show:
+            self.deleted |= at_risk(stamps, deletions)
+        bound = {*self.outside_removed_folders(stamps, deletions), *(it.path for it in deletions)}
+        return {path: stamp for path, stamp in stamps.items() if path in bound}
 
     async def list_losses(self, ctx: TaskContext, unchecked: set[int]) -> None:
         """Stamp what the items delete or replace, except for those in ``unchecked``."""
         items = [item for index, item in self.changing.items() if index not in unchecked]
         removed = dict.fromkeys(path for item in items for path in item.removes)
-        self.losses = await self.list_removed(removed, ctx)
-        self.deleted.update(self.losses)
+        self.losses = await self.stamp(removals(removed), ctx, show=True)
         for item in items:
             self.losses.update(item.stamps)
         self._add_stamps(self.losses)
@@ -178,24 +178,21 @@ class Findings:
                 touches += [touch for touch in effects.changes if touch.verb == "replaces"]
         deleting = [touch for touch in touches if touch.verb in ("replaces", "deletes")]
         others = [touch for touch in touches if touch.verb not in ("replaces", "deletes")]
-        stamps, at_risk = await self.list_at_risk(deleting, ctx)
+        stamps = await self.stamp(deleting, ctx, show=True)
         self._uncertain = stamps | await self._inputs.list_paths(others, ctx)
-        self.deleted |= at_risk
         self._add_stamps(self._uncertain)
 
     async def list_prunable(self, folders: Sequence[Touch], ctx: TaskContext) -> None:
         """Bind the names in ``folders``. Most files will stay and may be in use, so no stamps."""
-        _, paths = await self.list_at_risk(folders, ctx)
+        paths = at_risk(await self.stamp(folders, ctx, show=True), folders)
         self.prunable = set(map(path_resource, paths))
-        self.deleted |= paths
         self._add_stamps(dict.fromkeys(paths, ""))
 
     def digest(self, key: bytes, unchecked: set[int], *, whole: bool = False) -> str:
         """Hash everything, but not the diffs of the items in ``unchecked``."""
-        diffs = self.whole_diffs if whole else self.diffs
-        by_item = dict(diffs)
+        by_item = {i: it.whole_digest if whole else it.digest for i, it in self.changing.items()}
         for index, sources in self.copied.items():
-            by_item[index] = value_digest([diffs.get(index), sources])
+            by_item[index] = value_digest([by_item.get(index), sources])
         parts: list[object] = [item for item in sorted(by_item.items()) if item[0] not in unchecked]
         if self.losses or self.as_written or self._uncertain:
             parts.append([self.losses, self.as_written, self._uncertain])
@@ -217,3 +214,12 @@ class Findings:
         self._touches.update(dict.fromkeys(effects.touches))
         if effects.reach != "declared":
             self._reach = effects.reach
+
+
+def removals(paths: Iterable[str]) -> list[Touch]:
+    return [touch for path in paths for touch in on_path("deletes", path)]
+
+
+def at_risk(listed: Iterable[str], deletions: Iterable[Touch]) -> set[str]:
+    """Return the ``listed`` paths, except for the folders of which only the contents may go."""
+    return set(listed) - {each.path for each in deletions if each.verb != "deletes"}

@@ -107,7 +107,7 @@ class TaskForecast:
         self._spec = spec
         self._overlapping: set[str] = set()
         self.builds_on: set[str] = set()
-        self.needs_change = False
+        self.changing: set[int] = set()  # the items that need a change after the earlier ones
 
     @property
     def awaited_results(self) -> set[str]:
@@ -127,7 +127,8 @@ class TaskForecast:
                 writers, overlapping = known.writers, set[str]()
                 self.builds_on |= writers - {key}
         self._overlapping |= overlapping
-        self.needs_change |= result.needs_change
+        if result.needs_change:
+            self.changing.add(result.index)
         if file is not None and result.needs_change:
             self._pending.keep_content(key, file, writers)
         return replace(result, provisional=result.provisional and not writers)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from preflight.interfaces.module import ItemResult
 from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import Format
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import require_same_inputs
@@ -36,12 +37,13 @@ class OldComparingReview(ComparingReview):
         if isinstance(findings.failure, ReviewError):
             raise findings.failure
         approval, unchecked, matches = context.approval(inputs.spec.key), set[int](), True
+        saved = Format.of(context.review.version) if context.review else self._binds
         if expected := self.expected:
             unchecked = expected.unchecked
             if findings.changing or (self._bound and findings.has_failed):
                 key = require_same_inputs(expected, self._bound, context)
                 matches = findings.matches(expected.diff, key, unchecked)
-        elif context.review and context.review.version == 1 and not (approval or inputs.spec.reads):
+        elif not (saved.inputs or approval or inputs.spec.reads):
             unchecked = set(inputs.items.known_args())
         elif inputs.items.is_loop:
             matches = approval == value_digest([sorted(self._version_1_diffs.items())])
@@ -58,4 +60,4 @@ class OldComparingReview(ComparingReview):
 def is_old(approval: str | None) -> bool:
     """Return whether an approval predates version 5, or has no fingerprint."""
     expected = Fingerprint.parse(approval or "")
-    return approval is not None and (expected is None or expected.version < 5)
+    return approval is not None and (expected is None or not expected.format.consequences)

@@ -15,7 +15,8 @@ from preflight.events import Outlook, Status
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.interfaces.target import Become
-from preflight.plan.review import VERSION, Fingerprint
+from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import CURRENT, Format
 from preflight.run.context import TargetContext
 from preflight.run.inputs.intent import as_written, describe_in_full, describe_intent
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -28,22 +29,25 @@ from preflight.run.review.task_review import TaskReview
 from preflight.sources.digests import Coverage, has_private_file, hash_source
 
 MISSING_PREPARATION = (Reason.MODULE_ERROR, Reason.TARGET_ERROR, Reason.MISSING_PREREQUISITE)
-_MAY_BE_RESOLVED = (
-    *MISSING_PREPARATION,
-    *(Reason.UNKNOWN_VALUE, Reason.TEMPLATE_ERROR, Reason.UNHEALTHY),
-)
+_RESOLVABLE = (*MISSING_PREPARATION, Reason.UNKNOWN_VALUE, Reason.TEMPLATE_ERROR, Reason.UNHEALTHY)
 
 
 class RecordingReview(TaskReview):
     """Follows one task of a dry run. ``pending`` is shared by the tasks of its target."""
 
-    def __init__(self, context: TargetContext, inputs: TaskInputs, pending: PendingChanges) -> None:
+    def __init__(
+        self,
+        context: TargetContext,
+        inputs: TaskInputs,
+        pending: PendingChanges,
+        binds: Format = CURRENT,
+    ) -> None:
         self._context = context
         self._inputs = inputs
         self._pending = pending
-        self._version = VERSION
+        self._binds = binds
         self._hasher = Hasher(context.mask)
-        self._findings = Findings(inputs, self._hasher)
+        self._findings = Findings(inputs, self._hasher, binds)
         self._forecast = TaskForecast(pending, inputs.spec)
         self._bound: BoundInputs | None = None
         self._as_written: BoundInputs | None = None
@@ -56,7 +60,7 @@ class RecordingReview(TaskReview):
         inputs = self._inputs
         if inputs.spec.read_only and not inputs.module.is_command:
             return  # it can neither change anything nor run the user's code
-        bound = BoundInputs(inputs, self._context, self._hasher, self._version)
+        bound = BoundInputs(inputs, self._context, self._hasher, self._binds)
         self._bound = await bound.hash_rendered(ctx)
         self._findings.unchecked = set(self._bound.items)
 
@@ -96,6 +100,7 @@ class RecordingReview(TaskReview):
             return ""
         keys, findings = self._context.review_keys, self._findings
         key = keys[0] if self._hasher.needs_key and keys else b""
+        uncheckable = findings.unchecked if findings.has_failed else ()
         fingerprint = Fingerprint(
             key_id=key_id(key),
             inputs=keyed_digest(key, self._bound.digests if self._bound else []),
@@ -106,6 +111,7 @@ class RecordingReview(TaskReview):
             input_clues=clues_to(key, self._input_parts()),
             target_clues=clues_to(key, findings.parts),
             prunable=findings.prunable_digest(key),
+            changing=self._forecast.changing.union(uncheckable),
         )
         return str(fingerprint)
 
@@ -114,7 +120,7 @@ class RecordingReview(TaskReview):
         findings, waits = self._findings, bool(self._waits_for)
         is_uncertain = waits or findings.has_failed
         if findings.failure and not self._inputs.spec.tolerates_failure:
-            is_uncertain = waits and findings.failure.reason in _MAY_BE_RESOLVED
+            is_uncertain = waits and findings.failure.reason in _RESOLVABLE
         if is_uncertain:
             await self._bind_as_written(ctx)
             await findings.list_uncertain(ctx, findings.unchecked, self._pending.links, waits=waits)
@@ -141,7 +147,7 @@ class RecordingReview(TaskReview):
         if self._bound is None or self.awaits_results:  # an unknown list counts as one item
             findings.unchecked = set(inputs.items.known_args() or [0]) - findings.checked
         if self._bound is None or inputs.spec.reads:
-            bound = BoundInputs(inputs, self._context, self._hasher, self._version)
+            bound = BoundInputs(inputs, self._context, self._hasher, self._binds)
             self._as_written = await bound.hash_as_written()
             findings.as_written = bound.digests
 
@@ -151,7 +157,7 @@ class RecordingReview(TaskReview):
 
     def _outlook(self, become: Become | None) -> Outlook | None:
         pending, forecast, findings = self._pending, self._forecast, self._findings
-        is_conditional = not (forecast.needs_change or findings.has_failed)
+        is_conditional = not (forecast.changing or findings.has_failed)
         is_unknown = bool(self._waits_for or (is_conditional and forecast.builds_on))
         if is_conditional and not is_unknown:
             return None
@@ -162,15 +168,15 @@ class RecordingReview(TaskReview):
         if inputs.module.is_command and become and not become.share:
             details.append(f"runs as {become.user}")
         details += as_written(inputs, mask) if findings.unchecked else []
-        details += [f"also changes {path}" for path in sorted(findings.altered - findings.shown)]
-        details += [f"also creates {path}" for path in sorted(findings.added - findings.shown)]
+        details += sorted(line for item in findings.changing.values() for line in item.omitted)
+        shown = {path for item in findings.changing.values() for path in item.shown}
         outlook = Outlook(
             waits_for=pending.latest(self._waits_for),
             intent=intent,
             details=details,
             builds_on=pending.latest(forecast.builds_on),
             needs=pending.latest(pending.needed_by(inputs.spec)),
-            deletes=sorted(findings.deleted - findings.shown),
+            deletes=sorted(findings.deleted - shown),
             behind_links=findings.behind_links,
             may_delete=bool(self._waits_for and findings.effects.deletions),
         )

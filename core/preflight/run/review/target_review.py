@@ -19,7 +19,7 @@ from preflight.interfaces.module import CheckResult, FileContent, FileForecast, 
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import Become
 from preflight.run.review.bound_inputs import BoundInputs
-from preflight.run.review.findings import Findings
+from preflight.run.review.findings import Findings, at_risk
 from preflight.run.review.forecast import PendingChanges
 from preflight.run.review.hashing import bytes_digest
 
@@ -74,7 +74,8 @@ class TargetReview(msgspec.Struct):
         for key, (findings, become) in list(self.waiting.items()):
             with suppress(PreflightError):  # the task's account may not exist yet
                 task_ctx = msgspec.structs.replace(ctx, become=become)
-                _, listings[key] = await findings.list_at_risk(findings.effects.deletions, task_ctx)
+                deletions = findings.effects.deletions
+                listings[key] = at_risk(await findings.stamp(deletions, task_ctx), deletions)
         return listings
 
     def finished_tasks_explain(self, findings: Findings) -> bool:

@@ -12,7 +12,6 @@ class TaskReview(NoReview):
     """Serves a plain apply, in which nothing is hashed or refused."""
 
     outlook: Outlook | None = None
-    is_in_old_format = False
     awaits_results = False
     """Whether earlier changes of a dry run can alter a result that the task reads."""
     may_run_after_all = False

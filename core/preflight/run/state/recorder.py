@@ -40,6 +40,7 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight.interfaces.effects import GuardPath
+from preflight.plan.review import Review
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import CONTENT_SUFFIX, Digests
 from preflight.run.state.files import StatePaths
@@ -55,7 +56,7 @@ from preflight.run.state.progress import Backlog, TargetProgress
 from preflight.run.state.removed_tasks import (
     Definitions,
 )
-from preflight.run.state.triggers import Handlers
+from preflight.run.state.triggers import Handlers, approved_causes
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
 
@@ -91,6 +92,7 @@ class StateRecorder:
         emit: Callable[[Event], None],
         read_only: bool,
         key_problem: str = "",
+        review: Review | None = None,
         others: OtherPlaybooks | None = None,
         definitions: Definitions | None = None,
     ) -> None:
@@ -114,6 +116,7 @@ class StateRecorder:
         )
         self._is_active = is_active
         self._emit = emit
+        self._review = review
         self._read_only = read_only
         self._key_problem = key_problem
         self._progress: defaultdict[str, TargetProgress] = defaultdict(TargetProgress)
@@ -128,6 +131,7 @@ class StateRecorder:
             self._update_triggers(event)
             self._finish_item(event)
         elif isinstance(event, TaskFinished):
+            self._own_approved_triggers(event.target)
             self._update_triggers(event)
             self._finish_task(event)
         elif isinstance(event, TargetFinished) and event.target in self._progress:
@@ -188,6 +192,9 @@ class StateRecorder:
         problem = outcome.problem or self._key_problem
         return f"cannot save the state: {problem}" if problem else ""
 
+    async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
+        self._progress[target].found_done[task] = list(items.values())
+
     async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
         """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
         progress = self._progress[target]
@@ -205,7 +212,26 @@ class StateRecorder:
                 self._warn(
                     target, progress, self._write(target, progress, handler_to_adopt=handler)
                 )
+        elif self._review and handler not in progress.adopted and handler not in progress.due_items:
+            task = self._tasks[handler]
+            if causes := approved_causes(self._review, task, state, progress.found_done):
+                progress.due.add(handler)
+                progress.adopted[handler] = causes
+                progress.approved_triggers.update((handler, cause) for cause in causes)
         return progress.adopted.get(handler, {}) if handler in progress.due else None
+
+    def _own_approved_triggers(self, target: str) -> None:
+        """Once a target's tasks have begun, keep the review's triggers like any others."""
+        progress = self._progress[target]
+        while progress.approved_triggers:
+            handler, cause = progress.approved_triggers.pop()
+            progress.triggers.add((handler, cause))
+            progress.maybe_changed.add(cause)
+            warning = (
+                f"{handler} is due: its change was made before this run, "
+                "and this controller has no record that it ran afterwards"
+            )
+            self._warn(target, progress, WriteOutcome(warnings=[warning]))
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
         handlers = self._handlers.by_cause.get(event.task)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import ConfigError
+from preflight.plan.review import Fingerprint, Review
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, read_state, read_target_name
@@ -83,6 +84,23 @@ class Handlers:
         if identical:
             return [max(identical, key=lambda key: (key in listeners, key in added))]
         return [key for key in listeners if key in added]
+
+
+def approved_causes(
+    review: Review, handler: TaskSpec, state: PlaybookState, found_done: Mapping[str, list[str]]
+) -> dict[str, list[str]]:
+    """Return the causes for which an approved handler is due, although the state has no trigger.
+
+    Another checkout may have made their changes and then failed, before or after the review.
+    """
+    approval, last = review.approval(state.target, handler.key), state.tasks.get(handler.key)
+    if approval is None or (last and last.at > review.checked_at):
+        return {}
+    if any(review.was_seen(state.target, cause) for cause in handler.on_change):
+        return {cause: found_done[cause] for cause in handler.on_change if cause in found_done}
+    fingerprint = Fingerprint.parse(approval)
+    was_due = fingerprint is not None and fingerprint.changing
+    return {cause: [] for cause in handler.on_change if was_due}
 
 
 def abandoned_triggers(

@@ -17,7 +17,7 @@ from preflight.errors import NotStartedError, PreflightError, Reason
 from preflight.interfaces.effects import GuardPath
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.run.context import TargetContext
-from preflight.run.inputs.state_digests import content_digests, item_digests
+from preflight.run.inputs.state_digests import content_digests, item_digests, registered_items
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.state.model import PartialApply
@@ -95,7 +95,7 @@ class TaskJournal:
             problem = await context.state.before_change(
                 context.target.name,
                 self._inputs.spec.key,
-                self._registered_items(to_apply),
+                registered_items(self._inputs, context.digests, set(to_apply)),
                 self._guard_paths(to_apply),
             )
             if problem:
@@ -141,13 +141,6 @@ class TaskJournal:
             check = await module.check(self._inputs.items.args(index), quiet)
             return check.needs_change and hash(tuple(check.changes)) == self._needed_changes[index]
         return False
-
-    def _registered_items(self, to_apply: Sequence[int]) -> dict[int, str]:
-        """Return the digests of a loop's queued items, if a handler may read its result."""
-        digests, items = self._context.digests, self._inputs.items
-        if digests is None or not items.is_loop or not self._inputs.spec.register:
-            return {}
-        return {index: digests.of_value(items.loop.values[index]) for index in to_apply}
 
     def _guard_paths(self, indexes: Iterable[int]) -> dict[int, str]:
         """Return the digests of the guard paths of some items, if the task has such paths."""

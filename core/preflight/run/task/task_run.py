@@ -311,7 +311,6 @@ class TaskRun:
             transfers=context.transfers,
             used_secrets=items.secrets,
             run_has_secrets=context.has_secrets,
-            review_notes=context.review_notes if self._review.is_in_old_format else None,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
             on_changed=self.report.note_change,

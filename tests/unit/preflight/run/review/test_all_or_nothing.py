@@ -206,8 +206,9 @@ async def test_files_behind_a_switched_link_are_shown_and_compared(site, winter_
     check = await site.check()
     assert all(str(winter_film) in shown for shown in whole_reports(check))
     added = site.write("winter/films/added", "")
-    assert str(added) in (await site.run(review=check.approve())).refusals["clean"]
-    added.unlink()
+    if "sync" in clean:  # the removal of the whole folder covers it
+        assert str(added) in (await site.run(review=check.approve())).refusals["clean"]
+        added.unlink()
     assert ((await site.run(review=check.approve())).code, winter_film.exists()) == (0, False)
 
 

@@ -5,9 +5,8 @@ from msgspec.structs import replace
 
 from preflight.engine import prepare
 from preflight.plan.review import Review
+from preflight.plan.review_formats import version_2_definition
 from preflight.request import Request
-from preflight.run.review.bound_inputs import version_2_definition
-from preflight.run.review.hashing import Hasher
 from tests.support.reviews import ReviewedSite
 
 
@@ -21,7 +20,7 @@ async def test_sync_that_could_not_be_checked_deletes_nothing(tmp_path, version,
     site.playbook({"unpack": {"shell": unpack}, "sync": {"sync": sync}})
     review = (await site.check()).approve()
     old = {
-        key: "" if version == 1 else text.partition(".v6")[0] + ".v3"
+        key: "" if version == 1 else text.partition(".v7")[0] + ".v3"
         for key, text in review.approved["here"].items()
     }
     applied = await site.run(review=replace(review, approved={"here": old}, version=version))
@@ -44,9 +43,7 @@ def test_version_2_binds_how_the_result_of_a_command_is_judged(tmp_path):
     site = ReviewedSite(tmp_path)
     site.playbook({code: {"failed_when": code, "shell": {"cmd": "x"}} for code in ("1>0", "1>2")})
     (plan,) = prepare(Request(playbook=tmp_path / "site.yml")).plans
-    first, second = (
-        version_2_definition(task, plan.host, None, Hasher(str)) for task in plan.tasks
-    )
+    first, second = (version_2_definition(task, plan.host, None) for task in plan.tasks)
     assert first != second
 
 
@@ -56,7 +53,7 @@ async def test_inputs_of_a_task_that_cannot_be_checked_are_compared_first(tmp_pa
     tasks = {"install": {"shell": {"cmd": "true"}}, "tweak": {"file_line": tweak}}
     site.playbook(tasks)
     review = (await site.check()).approve()
-    old = {key: text.replace(".v6", ".v3") for key, text in review.approved["here"].items()}
+    old = {key: text.replace(".v7", ".v3") for key, text in review.approved["here"].items()}
     tweak["replace"] = "3"
     site.playbook(tasks)
     applied = await site.run(review=replace(review, approved={"here": old}))

@@ -320,8 +320,6 @@ async def test_edit_between_two_attempts_is_kept(site, monkeypatch):
 @pytest.mark.parametrize(
     ("task", "name"),
     [
-        (remove("old"), "old/added"),
-        (remove("old"), "old/a"),
         ({"file": {"dest": at("old/a"), "ensure": "absent"}}, "old/a"),
         ({"sync": {"src": "films", "dest": at("old"), "delete": True}}, "old/a"),
     ],
@@ -354,16 +352,34 @@ async def add_file_during_wait(site, tasks, name):
     return await site.run(when_applying("gate", add_and_go_on), review=review)
 
 
-@pytest.mark.parametrize("task", [remove("old"), SYNC, write("old/added")])
+@pytest.mark.parametrize("first", [write("page"), write("old/own"), run("true")])
+@pytest.mark.parametrize(
+    "clean", [remove("old"), {"for_each": ["old/", "b"], **remove("{{ item }}")}]
+)
+async def test_removal_of_a_folder_covers_what_is_written_into_it_later(site, first, clean):
+    site.write("old/a", "seen")
+    review = await approved(site, {"first": first, "clean": {"on_change": ["first"], **clean}})
+    site.write("old/a", "edited")
+    site.write("old/sub/added", "")
+    sink = when_applying("clean", lambda: site.write("old/late", ""))
+    assert ((await site.run(sink, review=review)).code, (site.root / "old").exists()) == (0, False)
+
+
+async def test_removal_of_a_folder_covers_what_appears_during_a_wait(site):
+    tasks = {"stop": run("true"), "gate": GATE, "clean": remove("old")}
+    applied = await add_file_during_wait(site, tasks, "old/added")
+    assert (applied.code, site.read("old/added")) == (0, None)
+
+
+@pytest.mark.parametrize("task", [SYNC, write("old/added")])
 async def test_file_that_is_added_during_a_wait_is_kept(site, task):
     applied = await add_file_during_wait(site, {"gate": GATE, "change": task}, "old/added")
     assert (applied.code, site.read("old/added")) == (3, "mine")
 
 
-@pytest.mark.parametrize("task", [remove("old"), SYNC])
 @pytest.mark.parametrize(("name", "code"), [("old/added", 3), ("elsewhere", 0)])
-async def test_file_from_a_wait_is_not_taken_for_an_earlier_tasks_work(site, task, name, code):
-    tasks = {"unpack": run("touch old/own"), "gate": GATE, "clean": task}
+async def test_file_from_a_wait_is_not_taken_for_an_earlier_tasks_work(site, name, code):
+    tasks = {"unpack": run("touch old/own"), "gate": GATE, "clean": SYNC}
     applied = await add_file_during_wait(site, tasks, name)
     assert (applied.code, site.read(name)) == (code, "mine")
     assert (name in applied.tasks["clean"].error) == (code == 3)
@@ -390,7 +406,7 @@ async def test_folder_that_appears_before_its_creation_is_left_as_it_is(site, pa
 async def test_file_that_is_added_during_a_failed_wait_is_kept(site):
     never = {"condition": "file_exists", "target": at("never"), "timeout": "10ms"}
     gate = {"ignore_errors": True, "wait": never}
-    tasks = {"unpack": run("true"), "gate": gate, "clean": remove("old")}
+    tasks = {"unpack": run("true"), "gate": gate, "clean": SYNC}
     applied = await add_file_during_wait(site, tasks, "old/added")
     assert (applied.outcomes["clean"], site.read("old/added")) == (REFUSED, "mine")
 

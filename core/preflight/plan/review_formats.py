@@ -1,0 +1,85 @@
+"""What each version of a review binds. No other code compares version numbers.
+
+A digest cannot be converted, so an apply computes each fingerprint as the review's version did.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from preflight.project.inventory.hosts import Host
+from preflight.project.playbook.model import TaskSpec
+
+VERSION = 7
+
+# An approval binds every field of a task, of its actions and of its host, except these.
+EXEMPT_IN_TASK = frozenset(
+    {
+        *("name", "id", "file", "line"),  # labels; the key identifies the task
+        "tags",  # they select tasks, and the review holds the selection
+        *("params", "for_each", "become"),  # bound after rendering, without the password
+        "known",  # the declarations of an action's inputs, whose effect is in the params
+    }
+)
+EXEMPT_IN_HOST = frozenset(
+    {
+        *("password", "private_key", "private_key_passphrase"),  # they only prove the login
+        "sudo_password",  # likewise
+        *("known_hosts_file", "ca_file"),  # paths that differ between controllers
+        *("vars", "groups"),  # they take effect through templates
+        *("platform", "mac", "timeout"),  # they do not affect a task
+    }
+)
+
+
+class Format(NamedTuple):
+    """Each field says whether a version binds something."""
+
+    inputs: bool  # sources and secrets; without them, only masked params and diffs
+    whole_task: bool  # conditions, the order of tasks, the login, and the modes of sources
+    plugin_files: bool
+    consequences: bool  # tasks that wait for others, what a change deletes, and health checks
+    indirect_names: bool  # computed names of secrets, paths behind links, and pruned folders
+    removed_contents: bool  # each file in a folder that is removed whole
+
+    @classmethod
+    def of(cls, version: int) -> Format:
+        return cls(
+            inputs=version >= 2,
+            whole_task=version >= 3,
+            plugin_files=version >= 4,
+            consequences=version >= 5,
+            indirect_names=version >= 6,
+            removed_contents=version in (5, 6),
+        )
+
+    def warnings(self) -> list[str]:
+        """Return a warning if the format is too old to bind a whole task."""
+        if self.whole_task:
+            return []
+        if self.inputs:
+            return [not_covered("conditions or the login")]
+        return [not_covered("script files, secrets, plugins, become, or tasks whose check failed")]
+
+
+CURRENT = Format.of(VERSION)
+
+
+def not_covered(what: str) -> str:
+    return (
+        f"this review was saved by an older version and does not cover {what}; "
+        "run check --save again to cover them"
+    )
+
+
+def version_2_definition(spec: TaskSpec, host: Host, account: str | None) -> list[list[object]]:
+    """Return the few settings that version 2 bound instead of the whole task, for each digest."""
+    settings = spec.timeout, spec.retries, spec.concurrency, spec.tolerates_failure
+    target = replace(host, template_name="").names()
+    del target["groups"]
+    groups: list[list[object]] = [[spec.module, settings, account, target]]
+    if spec.handles_result:
+        groups.append([spec.changed_when, spec.failed_when, spec.read_only])
+    return groups

@@ -1,0 +1,87 @@
+"""An approved ``on_change`` task runs although another checkout has made its change."""
+
+import shutil
+
+import pytest
+
+from tests.support.reviews import ReviewedSite
+
+
+@pytest.fixture
+def site(tmp_path):
+    return ReviewedSite(tmp_path)
+
+
+def run(script, **keys):
+    return {"shell": {"script": script, "working_dir": "{{ root }}"}, **keys}
+
+
+def page(name="page", **keys):
+    return {"file": {"dest": "{{ root }}/" + name, "content": "new"}, "register": "it", **keys}
+
+
+def restart(word="b", **keys):
+    return run(f"test ! -e busy; printf {word} >>log", on_change=["page"], **keys)
+
+
+async def fail_to_restart(site, **options):
+    busy = site.write("busy", "")
+    assert (await site.run(**options)).code == 1
+    busy.unlink()
+
+
+def forget(site):
+    shutil.rmtree(site.folder / ".preflight")
+
+
+PLAIN = {"page": page(), "restart": restart()}
+LOOP = {
+    "page": page("{{ item }}", for_each=["a", "b"]),
+    "restart": restart("{{ item.item }}", for_each="{{ it.results }}", when="item.changed"),
+}
+
+
+@pytest.mark.parametrize(
+    "tasks",
+    [PLAIN, LOOP, {"stop": run("true"), **PLAIN}, PLAIN | {"restart": restart(when="it.changed")}],
+)
+async def test_fresh_checkout_restarts_once(site, tasks):
+    site.write("a", "new")
+    site.playbook(tasks)
+    review = (await site.check()).approve()
+    await fail_to_restart(site, review=review)
+    forget(site)
+    for _ in range(2):
+        assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+
+
+async def test_restart_that_was_due_in_the_check_runs_in_another_checkout(site):
+    site.playbook(PLAIN)
+    await fail_to_restart(site)
+    review = (await site.check()).approve()
+    forget(site)
+    assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+
+
+async def test_restart_from_before_the_review_does_not_count_and_a_failed_one_stays_due(site):
+    site.playbook(PLAIN)
+    await site.run()
+    site.write("page", "old")
+    review = (await site.check()).approve()
+    site.write("page", "new")
+    await fail_to_restart(site, review=review)
+    assert ((await site.run()).code, site.read("log")) == (0, "bb")
+
+
+@pytest.mark.parametrize("name", ["page", "restart"])
+async def test_nothing_unticked_causes_a_restart(site, name):
+    site.playbook(PLAIN)
+    review = (await site.check()).approve(untick=[name])
+    site.write("page", "new")
+    assert ((await site.run(review=review)).code, site.read("log")) == (0, None)
+
+
+async def test_command_that_reports_no_change_causes_no_restart(site):
+    site.playbook(PLAIN | {"page": run("true", changed_when="1 == 2")})
+    review = (await site.check()).approve()
+    assert ((await site.run(review=review)).code, site.read("log")) == (0, None)
