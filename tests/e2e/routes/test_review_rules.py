@@ -101,6 +101,12 @@ def shown_as_unknown(name, check, seed):
     return False
 
 
+def is_in_removed_folder(name, seed):
+    folders = [task["directory"] for task in generate_tasks(seed) if "directory" in task]
+    removed = [folder["path"] for folder in folders if folder.get("ensure") == "absent"]
+    return any(PurePosixPath("{{ root }}", name).is_relative_to(path) for path in removed)
+
+
 class EditAtRandom:
     """Calls ``edit`` at once, or when a run with this sink has emitted some number of events."""
 
@@ -125,7 +131,8 @@ async def test_edit_of_the_target_is_never_lost(tmp_path, seed):
     edit = EditAtRandom(random, lambda: site.write(name, FOREIGN))
     applied = await site.run(edit, review=check.approve())
     assert fails_only_for_differences(applied), story(site, check, applied)
-    if edit.is_done and not (edit.is_during_run and shown_as_unknown(name, check, seed)):
+    is_unknown = edit.is_during_run and shown_as_unknown(name, check, seed)
+    if edit.is_done and not (is_unknown or is_in_removed_folder(name, seed)):
         assert site.read(name) == FOREIGN, f"{name}\n{story(site, check, applied)}"
 
 
