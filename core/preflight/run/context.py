@@ -32,10 +32,6 @@ EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""
 
 
-def discard_event(_event: Event) -> None:
-    """Stand in for ``emit`` in a check that is not reported."""
-
-
 def discard_lines(_output: TaskOutput, _more: MoreOutput) -> tuple[list[Line], list[Line]]:
     """An :data:`EmitLines` for tasks whose output is not shown."""
     return [], []
@@ -146,7 +142,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     requirements: RequirementChecker
     tasks: Sequence[TaskSpec] = ()
     only_checks: bool = False
-    """The tasks of an apply stop after their checks, as in a rollout's look."""
+    """The tasks of an apply stop after their checks, as in a rollout's first check."""
     on_picture: Callable[[bytes], None] | None = None
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])
     """The registered results, by task key."""

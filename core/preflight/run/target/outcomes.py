@@ -20,9 +20,8 @@ class Outcomes:
     def __init__(self, plan: TargetPlan, *, dry_run: bool) -> None:
         self._tasks = {task.key: task for task in plan.tasks}
         self.due: set[str] = set()  # on_change tasks with a recorded trigger
-        self.has_unreviewed_change = False
-        self._dry_run = dry_run
-        self._statuses: dict[str, Status | Literal["unreachable"]] = {}
+        self.dry_run = dry_run
+        self.statuses: dict[str, Status | Literal["unreachable"]] = {}
         self._changed: set[str] = set()
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
@@ -33,14 +32,14 @@ class Outcomes:
     @property
     def counts(self) -> Counts:
         """The number of tasks per status; tasks that never started count as skipped."""
-        counted: Counter[str] = Counter(self._statuses.values())
-        counted["skipped"] += len(self._tasks) - len(self._statuses)
+        counted: Counter[str] = Counter(self.statuses.values())
+        counted["skipped"] += len(self._tasks) - len(self.statuses)
         return Counts(**{status: counted[status] for status in Counts.__struct_fields__})
 
     @property
     def status(self) -> str:
         """The target's status: ok, failed or cancelled."""
-        statuses = set(self._statuses.values())
+        statuses = set(self.statuses.values())
         if "failed" in statuses:
             return "failed"
         return "cancelled" if "cancelled" in statuses else "ok"
@@ -48,7 +47,7 @@ class Outcomes:
     @property
     def fails_only_for_review(self) -> bool:
         """Whether tasks have failed, and all of them because they differ from the review."""
-        failed = {key for key, status in self._statuses.items() if status == "failed"}
+        failed = {key for key, status in self.statuses.items() if status == "failed"}
         return bool(failed) and failed <= self._not_as_reviewed
 
     def record(
@@ -61,7 +60,7 @@ class Outcomes:
     ) -> None:
         """Record a task's outcome; ``refusal_reason`` is set if the review stopped it."""
         name = name or key  # a template may render as an empty name
-        self._statuses[key] = status
+        self.statuses[key] = status
         if refusal_reason == Reason.NOT_AS_REVIEWED:
             self._not_as_reviewed.add(key)
         if status != "skipped":
@@ -74,7 +73,7 @@ class Outcomes:
             self._stopped_by = self._stopped_by or cause
         elif status == "cancelled":  # with this reason, a retry also runs the rest of the action
             self._abandon_action(self._tasks[key], Reason.DEPENDENCY_FAILED, cause)
-        elif status == "ignored" and not self._dry_run:
+        elif status == "ignored" and not self.dry_run:
             self._abandon_action(self._tasks[key], Reason.ACTION_FAILED, cause)
         elif status == "skipped" and refusal_reason is None:
             # A task skipped by tag or condition passes a blocked dependency on.

@@ -6,25 +6,30 @@ turn. A task that may not run, or may fail, does not count. The run takes over w
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from preflight.errors import PreflightError, Reason
+from preflight.events import Status
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.template import evaluate_condition
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.state.model import UnfinishedWork
-from preflight.run.target.outcomes import Outcomes
+from preflight.run.target.silent_pass import SilentPass
+from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.task_run import TaskRun
 
 
-async def render_ahead(
-    plan: TargetPlan, context: TargetContext, outcomes: Outcomes
-) -> dict[int, TaskInputs] | None:
-    """Return, by task index, the inputs that stay valid until their task's turn.
+class RenderingError(Exception):
+    """The task ``spec`` is certain to fail with ``error``."""
 
-    If a task cannot be rendered, report it as failed, skip the rest, and return ``None``.
-    """
+    def __init__(self, spec: TaskSpec, error: PreflightError) -> None:
+        self.spec, self.error = spec, error
+
+
+async def render_ahead(plan: TargetPlan, context: TargetContext) -> dict[int, TaskInputs]:
+    """Return, by task index, the inputs that stay valid until their task's turn."""
     scopes = Scopes(context.scope)
     rendered: dict[int, TaskInputs] = {}
     for index, spec in enumerate(plan.tasks):
@@ -39,36 +44,46 @@ async def render_ahead(
                     rendered[index] = inputs
         except PreflightError as exc:
             if exc.reason is Reason.TEMPLATE_ERROR:
-                await _report(spec, exc, plan, context, outcomes)
-                return None
+                guard = await _failing_guard(replace(plan, tasks=plan.tasks[:index]), context)
+                raise guard or RenderingError(spec, exc) from exc
     return rendered
 
 
-async def _report(
-    broken: TaskSpec,
-    error: PreflightError,
-    plan: TargetPlan,
-    context: TargetContext,
-    outcomes: Outcomes,
-) -> None:
-    # A result replaces the task's stored one, so it must carry what earlier runs left unfinished.
-    stored = await context.state.unfinished(plan.host.name) if context.state else UnfinishedWork()
-    for index, spec in enumerate(plan.tasks):
-        run = TaskRun(
-            context,
-            spec,
-            index,
-            earlier=stored.half_applied.get(spec.key),
-            lost_commands=stored.lost_commands.get(spec.key, ()),
-        )
+async def _failing_guard(plan: TargetPlan, context: TargetContext) -> RenderingError | None:
+    """Find an earlier task that tests conditions, and fails. Its advice explains the error."""
+    guards = {
+        spec.key: spec
+        for spec in plan.tasks
+        if spec.read_only and not spec.reads
+        if not context.module_inputs(spec.module).effects(spec.params).touches
+    }
+    silent = SilentPass(replace(plan, tasks=[*guards.values()]), replace(context, dry_run=True))
+    await silent.run()
+    if (failure := silent.failure) is None or failure.reason != Reason.ASSERTION_FAILED:
+        return None
+    error = PreflightError(Reason.ASSERTION_FAILED, failure.error)
+    return RenderingError(guards[failure.task], error)
+
+
+class FailingPass(TaskPass):
+    """Reports the task that is certain to fail, and skips all others."""
+
+    def __init__(self, plan: TargetPlan, context: TargetContext, cause: RenderingError) -> None:
+        super().__init__(plan, context)
+        self._cause = cause
+
+    async def _adopt_triggers(self, spec: TaskSpec) -> TargetContext:
+        return self.context  # they stay due
+
+    async def _perform(self, task_run: TaskRun, spec: TaskSpec, index: int) -> Status:
+        broken, error = self._cause.spec, self._cause.error
         if spec is broken:
-            message = run.report.describe(error)
-            status = run.report.finished("failed", reason=error.reason, error=message)
-        elif spec.key in plan.skipped_by_tag:
-            status = run.skip(Reason.TAG_FILTERED)
-        else:
-            status = run.skip(Reason.DEPENDENCY_FAILED, f"{broken.key} cannot be rendered")
-        outcomes.record(spec.key, status, name=run.report.name)
+            message = task_run.report.describe(error)
+            return task_run.report.finished("failed", reason=error.reason, error=message)
+        if spec.key in self._plan.skipped_by_tag:
+            return task_run.skip(Reason.TAG_FILTERED)
+        problem = "cannot be rendered" if error.reason is Reason.TEMPLATE_ERROR else "has failed"
+        return task_run.skip(Reason.DEPENDENCY_FAILED, f"{broken.key} {problem}")
 
 
 def _render(inputs: TaskInputs) -> None:

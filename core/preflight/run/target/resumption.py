@@ -10,15 +10,15 @@ A retry leaves out the tasks that are done. That is sound under four conditions:
    found before the earlier run made its changes.
 
 The first three are tested before the target's first task, and refuse the target. The last fails
-each task that uses a field which differs. A target that has only its soak left is tested for the
-first, so that it does not pass its wave with other content than the next wave gets.
+each task that uses a field which differs (``earlier_results.py``).
+A target that has only its soak left is tested for the first, so that it does not pass its wave
+with other content than the next wave gets.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import cast
 
 from msgspec.structs import replace
 
@@ -36,17 +36,11 @@ from preflight.interfaces.effects import (
 )
 from preflight.interfaces.resources import Resource
 from preflight.plan.planner import CompletedTask, TargetPlan
-from preflight.project.nested import as_dict, texts_in
+from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import Result, Unavailable
-from preflight.run.context import TargetContext, discard_event, discard_lines
+from preflight.run.context import TargetContext
+from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun, resolve_task
-
-_DIFFERS = Unavailable(
-    Reason.NOT_RESUMABLE,
-    "has changed since the earlier run read it, so a retry cannot tell what this task should do: "
-    "see on the target whether its work is done, then use apply",
-)
 
 
 async def obstacles_to_retry(plan: TargetPlan, context: TargetContext) -> list[Violation]:
@@ -55,7 +49,7 @@ async def obstacles_to_retry(plan: TargetPlan, context: TargetContext) -> list[V
     for task in plan.completed:
         cause = await _edit_since(task, context) or _reordering(task, plan, context)
         if not cause and task.spec.key in expected:
-            cause = await _loss(task.spec, expected[task.spec.key], context)
+            cause = await _loss(task.spec, expected[task.spec.key], plan, context)
         if cause:
             message = f"a retry leaves out {task.spec.key}, which is done, but {cause}: use apply"
             first = plan.tasks[0] if plan.tasks else task.spec
@@ -72,35 +66,6 @@ def finished_changes(plan: TargetPlan, context: TargetContext) -> list[Effects]:
         if plan.earlier_statuses.get(spec.key) in ("changed", "ignored")
         for effects in _effects(spec, context)
     ]
-
-
-def without_differences(
-    result: Result, before: Mapping[str, str], now: Mapping[str, str]
-) -> Result:
-    """Make the fields of a repeated reading unreadable if their digests differ."""
-    fields = {name for name in (*before, *now) if before.get(name) != now.get(name)}
-    if "results" not in set(result):  # `in` on the result itself would read the field
-        return _without(result, fields)
-    entries = cast("list[Result]", result["results"])
-    return result.replace(results=[_without(entry, fields) for entry in entries])
-
-
-def _without(result: Result, fields: Collection[str]) -> Result:
-    """Hide the fields. One that only repeats the others stays, with the same fields hidden."""
-    hidden: dict[str, object] = dict.fromkeys(fields, _DIFFERS)
-    for name in set(result).intersection(fields):
-        if copied := _copied_fields(result, name):
-            hidden[name] = _without(Result(f"{result.path}.{name}", copied), set(fields) - {name})
-    return result.replace(**hidden)
-
-
-def _copied_fields(result: Result, name: str) -> Mapping[str, object]:
-    """Return the field ``name`` if it is a map of the result's other fields, or else nothing."""
-    with suppress(PreflightError):
-        inner = as_dict(result[name])
-        if all(key in result and result[key] == value for key, value in inner.items()):
-            return inner
-    return {}
 
 
 async def _edit_since(task: CompletedTask, context: TargetContext) -> str:
@@ -207,29 +172,17 @@ class _Uses:
         )
 
 
-async def _loss(spec: TaskSpec, paths: list[str], context: TargetContext) -> str:
+async def _loss(spec: TaskSpec, paths: list[str], plan: TargetPlan, context: TargetContext) -> str:
     """Name one of the ``paths`` that is gone, if an apply would bring it back."""
+    dry = replace(context, dry_run=True, review=None, state=None)
+    silent = SilentPass(replace(plan, tasks=[spec]), dry)
     try:
-        missing = await _silent_check(spec, context).missing_paths(paths)
+        missing = await TaskRun(silent.context, spec, 0).missing_paths(paths)
     except PreflightError:  # as when a later task has closed the folder, or changed the password
         return ""
-    if missing and await _silent_check(spec, context).run() == "changed":
-        return f"{missing[0]} is gone"
-    return ""
-
-
-def _silent_check(spec: TaskSpec, context: TargetContext) -> TaskRun:
-    """Return a dry run of a completed task that emits and records nothing."""
-    silent = replace(
-        context,
-        dry_run=True,
-        emit=discard_event,
-        emit_lines=discard_lines,
-        bases=None,
-        review=None,
-        state=None,
-    )
-    return TaskRun(silent, spec, 0)
+    if missing:
+        await silent.run()
+    return f"{missing[0]} is gone" if silent.outcomes.counts.changed else ""
 
 
 def _order_matters(change: Touch, later: Touch) -> bool:

@@ -110,7 +110,7 @@ class TaskRun:
         self._check = check
         self._unapplied = unapplied
         self._review = review or TaskReview()
-        self._results = TaskResults(self._inputs, dry_run=context.dry_run)
+        self._results = TaskResults(self._inputs, dry_run=context.dry_run or context.only_checks)
         self.report = TaskReport(context, self._inputs, index, self._review, self._results)
         self.report.lost_commands.update(lost_commands)
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)

@@ -1,0 +1,203 @@
+"""The events about a target as a whole: its start, its health and how it ended."""
+
+from __future__ import annotations
+
+import time
+
+from preflight.control import CancelRequest
+from preflight.errors import PreflightError, Reason, TargetOfflineError
+from preflight.events import (
+    Diagnostic,
+    HealthChecked,
+    HealthPhase,
+    PlannedAction,
+    PlannedTask,
+    PlanRefused,
+    TargetFinished,
+    TargetStarted,
+    TargetUnreachableEvent,
+    Violation,
+)
+from preflight.events.types import UNREACHABLE
+from preflight.interfaces.target import Target, WarningNotice
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Action, TaskSpec, actions_of
+from preflight.project.playbook.scopes import Scopes
+from preflight.project.templating.scope import Scope, has_template
+from preflight.project.templating.template import render
+from preflight.run.context import RunContext
+from preflight.run.target.outcomes import Outcomes
+
+
+class TargetReport:
+    """Each method that ends the target returns its status."""
+
+    def __init__(self, plan: TargetPlan, context: RunContext) -> None:
+        self._plan = plan
+        self._context = context
+        self._name = plan.host.name
+        self.start = time.monotonic()
+        self.outcomes = Outcomes(plan, dry_run=context.dry_run)
+        self.health: dict[HealthPhase, HealthChecked] = {}
+        self.health_digest = ""
+        self.has_unreviewed_change = False
+
+    def started(self) -> None:
+        plan, context = self._plan, self._context
+        context.emit(
+            TargetStarted(
+                target=self._name,
+                transport=plan.host.transport,
+                address=plan.host.address,
+                groups=plan.host.groups,
+                tasks=[
+                    PlannedTask(
+                        key=task.key,
+                        name=_display_name(task, plan),
+                        module=task.module,
+                        barrier=task.barrier,
+                        background=task.in_background,
+                        on_change=task.on_change,
+                    )
+                    for task in plan.tasks
+                ],
+                actions=[
+                    PlannedAction(key=action.key, name=_display_name(action, plan), uses=action.ref)
+                    for action in actions_of(plan.tasks)
+                ],
+                health=[
+                    PlannedTask(key=task.key, name=_display_name(task, plan), module=task.module)
+                    for task in plan.health
+                ],
+            )
+        )
+
+    def completed(self) -> str:
+        """Report the end of the tasks. A target with health checks is ok only if they passed."""
+        status, health = self.outcomes.status, self.health.get("after")
+        is_unwell = health is not None and health.verdict in ("unhealthy", "unknown")
+        if self.outcomes.fails_only_for_review and not is_unwell:
+            self.has_unreviewed_change = True
+            return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
+        if status != "ok" or not self._plan.health:
+            return self.finished(status)
+        if health is None:
+            message = "cancelled before its health was known"
+            return self.finished("cancelled", reason=Reason.CANCELLED, message=message)
+        if health.verdict == "unhealthy":
+            message = f"unhealthy: {health.reason}"
+            return self.finished("failed", reason=Reason.UNHEALTHY, message=message)
+        if health.verdict == "unknown":
+            message = f"health unknown: {health.reason}"
+            return self.finished("failed", reason=Reason.HEALTH_UNKNOWN, message=message)
+        return self.finished("ok")
+
+    def health_unknown(self, phase: HealthPhase, reason: str) -> HealthChecked | None:
+        """Report that the health checks, if there are any, could not run."""
+        if not self._plan.health:
+            return None
+        reason = " ".join(self._context.mask(reason).split())
+        return self.report_health(
+            HealthChecked(target=self._name, phase=phase, verdict="unknown", reason=reason)
+        )
+
+    def report_health(self, health: HealthChecked) -> HealthChecked:
+        self.health[health.phase] = health
+        self._context.emit(health)
+        return health
+
+    def emit_notices(self, target: Target) -> None:
+        """Emit the target's connection notices, each once per run."""
+        for message in target.notices:
+            if message not in self._context.shown_notices:
+                self._context.shown_notices.add(message)
+                level = "warning" if isinstance(message, WarningNotice) else "info"
+                self._context.emit(Diagnostic(target=self._name, level=level, summary=str(message)))
+
+    def not_started(self, request: CancelRequest | None) -> str:
+        """Report a target that was cancelled before it started, or else left out by a halt."""
+        reason, message = Reason.HALTED, "the rollout halted"
+        if request is not None:
+            subject = "this target" if request.path else "the run"
+            reason, message = "", f"{subject} was cancelled ({request.by})"
+            self._cancel_tasks(request)
+        self._context.emit(
+            TargetFinished(
+                target=self._name,
+                status="not_started",
+                counts=self.outcomes.counts,
+                reason=reason,
+                message=message,
+            )
+        )
+        return "not_started"
+
+    def warn(self, message: str) -> None:
+        self._context.emit(Diagnostic(target=self._name, level="warning", summary=message))
+
+    def cancelled_early(self, request: CancelRequest) -> str:
+        if request.by == "halt":
+            return self.not_started(self._context.control.request_for(""))
+        message = f"cancelled by {request.by} before its first task"
+        self._cancel_tasks(request)
+        return self.finished("cancelled", reason=Reason.CANCELLED, message=message)
+
+    def refused(self, violations: list[Violation]) -> str:
+        if violations[0].reason == Reason.TARGET_UNREACHABLE:
+            return self.unreachable(TargetOfflineError(violations[0].message))
+        self._context.emit(PlanRefused(target=self._name, violations=violations))
+        if violations[0].reason == Reason.NOT_AS_REVIEWED:
+            self.has_unreviewed_change = True
+            message = "it differs from the review, so nothing was changed"
+            return self.finished("refused", reason=Reason.NOT_AS_REVIEWED, message=message)
+        if self._plan.tasks:  # else the violation names a task of the retried run
+            for violation in violations:
+                self.outcomes.record(violation.task, "failed")
+        tasks = "1 task" if len(violations) == 1 else f"{len(violations)} tasks"
+        message = f"{tasks} can't run here; nothing was changed"
+        if violations[0].reason == Reason.NOT_RESUMABLE:
+            message = "cannot continue from the retried run, and nothing was changed: use apply"
+        return self.finished("refused", reason=violations[0].reason, message=message)
+
+    def unreachable(self, exc: PreflightError) -> str:
+        login_failed = not isinstance(exc, TargetOfflineError)
+        self._context.emit(
+            TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
+        )
+        self.health_unknown("after", UNREACHABLE + exc.message)
+        for task in self._plan.tasks[:1]:
+            self.outcomes.record(task.key, "unreachable")
+        return self.finished("unreachable", reason=exc.reason, message=exc.message)
+
+    def _cancel_tasks(self, request: CancelRequest) -> None:
+        """Count all tasks as cancelled if the request names this target, not the whole run."""
+        if request.path:
+            for task in self._plan.tasks:
+                self.outcomes.record(task.key, "cancelled")
+
+    def finished(self, status: str, *, reason: str = "", message: str = "") -> str:
+        checks = self._plan.health_of_apply if self.health_digest else []
+        self._context.emit(
+            TargetFinished(
+                target=self._name,
+                status=status,
+                counts=self.outcomes.counts,
+                reason=reason,
+                message=message,
+                elapsed_ms=round((time.monotonic() - self.start) * 1000, 1),
+                health_of_apply=[_display_name(check, self._plan) for check in checks],
+                health_digest=self.health_digest,
+            )
+        )
+        return status
+
+
+def _display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:
+    """Render a task's name if that is possible without the target."""
+    if not has_template(task.name):
+        return task.name
+    try:
+        scope = Scope(vars=plan.vars, target=plan.host.names())
+        return str(render(task.name, Scopes(scope).of(task)))
+    except PreflightError:
+        return task.name
