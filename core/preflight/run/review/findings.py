@@ -104,7 +104,7 @@ class Findings:
         check = result.check or CheckResult(needs_change=True)
         changes = result.changes if check.essential is None else check.essential
         files, shown = changes if is_on_files else [], {each.path for each in result.changes}
-        omitted = [each for each in files if each.after is not None and each.path not in shown]
+        cut = [each for each in files if each.after is not None and each.path not in shown]
         self.parts.update((each.path, value_digest(each)) for each in changes if each.path)
         self.deleted.update(each.path for each in files if each.after is None)
         self._hasher.needs_key |= check.redacted not in (None, check.changes)
@@ -114,7 +114,7 @@ class Findings:
             whole_digest=whole,
             names=[each.path for each in changes if each.path],
             shown=shown,
-            omitted=[f"also {'changes' if it.before else 'creates'} {it.path}" for it in omitted],
+            omitted=[("also changes " if it.before else "also creates ") + it.path for it in cut],
             deleted=next((each.path for each in result.changes if each.after is None), ""),
             replaced=next((each.path for each in result.changes if each.before is not None), ""),
             removes=check.removes,

@@ -85,3 +85,10 @@ async def test_command_that_reports_no_change_causes_no_restart(site):
     site.playbook(PLAIN | {"page": run("true", changed_when="1 == 2")})
     review = (await site.check()).approve()
     assert ((await site.run(review=review)).code, site.read("log")) == (0, None)
+
+
+async def test_rollout_does_not_take_the_target_for_up_to_date(site):
+    site.playbook(PLAIN, rollout={"waves": [1, "rest"], "soak": "0s"})
+    review = (await site.check()).approve()
+    site.write("page", "new")
+    assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
