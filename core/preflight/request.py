@@ -32,7 +32,7 @@ from preflight.plan.completed_tasks import (
 )
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
-from preflight.plan.waves import follow_rollout
+from preflight.run.rollout.outcome import follow_rollout
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.parsing.text_file import read_limited
 from preflight.project.playbook.ad_hoc import NOT_KEPT

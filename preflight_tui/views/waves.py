@@ -20,7 +20,7 @@ from preflight.events import (
     TargetJudged,
     WaveChanged,
 )
-from preflight.plan.waves import RolloutOutcome
+from preflight.run.rollout.outcome import RolloutOutcome
 from preflight_tui.views.clock import format_duration, format_stopwatch, parse_timestamp
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain

@@ -28,10 +28,9 @@ from preflight.engine.run_config import (
 from preflight.errors import ConfigError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
-from preflight.history.past_checks import with_past_checks
 from preflight.history.target_history import summarize_runs
 from preflight.plan.secrets import login_secrets
-from preflight.plan.waves import rollout_warnings
+from preflight.run.rollout.planning import rollout_warnings
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.plugins.launch import RunData
@@ -110,10 +109,6 @@ class Engine:
                 self._rollout_of_apply = prepared.plan_rollout()
         if self._rollout is not None:
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
-        if (self._rollout is not None or request.dry_run) and not request.bundle:
-            self._plans = with_past_checks(
-                self._plans, prepared.project.folder, prepared.playbook.path
-            )
         self._identity = vault.keys_text  # set only if the tasks of this run need the key
         self._warnings: list[str] = []
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)

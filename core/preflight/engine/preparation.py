@@ -28,7 +28,8 @@ import msgspec
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
-from preflight.history.unproven import unproven_targets
+from preflight.history.past_applies import past_applies
+from preflight.run.rollout.outcome import targets_to_resume
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.retry import (
@@ -38,7 +39,7 @@ from preflight.plan.retry import (
     renamed_tasks,
     with_watched_targets,
 )
-from preflight.plan.waves import is_all_at_once, plan_waves
+from preflight.run.rollout.planning import is_all_at_once, plan_waves
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -158,13 +159,10 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         without_tasks = {plan.host.name for plan in self.plans if not plan.tasks}
         passed = without_tasks.intersection(retry.passed if retry else ())
         rollout = plan_waves(options, self.project, targets, unproven, passed)
-        if rollout is None or not with_history or is_all_at_once(options):
+        if rollout is None or not with_history or is_all_at_once(rollout):
             return rollout
-        earlier = unproven_targets(self.project.folder, self.playbook.path, targets)
-        rollout = plan_waves(options, self.project, targets, unproven | earlier.targets, passed)
-        return rollout and msgspec.structs.replace(
-            rollout, earlier_versions=earlier.versions, earlier_faults=earlier.faults
-        )
+        unproven |= targets_to_resume(past_applies(self.project.folder, self.playbook.path), targets)
+        return plan_waves(options, self.project, targets, unproven, passed)
 
     def warnings(self) -> list[Problem]:
         """Return the warnings about the project and playbook. They do not prevent a run."""

@@ -355,8 +355,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     """The result of one health check. An ``ignored`` failure does not affect the verdict.
 
     A loop has ``items``, whose ``key`` is a digest of the item and whose ``name`` is its label.
-    ``digest`` identifies the check with its values. A failed check ``is_new`` if those values are
-    new to the target, and so may be the cause.
+    ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
     """
 
     key: str
@@ -470,9 +469,8 @@ class PlannedWave(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
 class RolloutPlan(msgspec.Struct, frozen=True, kw_only=True):
     """The waves of a run, the time that each must stay healthy, and how many targets may fail.
 
-    The waves are those that would run if every target needed a change. ``earlier_versions`` holds
-    the ``versions`` of the unfinished rollout before this one, empty where the content had arrived.
-    ``earlier_faults`` identifies what failed on its targets before it changed them.
+    The waves are those that would run if every target needed a change. Only records of 0.5 have
+    ``earlier_versions`` and ``earlier_faults``.
     """
 
     waves: list[PlannedWave]
@@ -488,9 +486,9 @@ RolloutState: TypeAlias = Literal["running", "paused", "asking", "halted"]
 
 
 class RolloutPlanned(Event, frozen=True, kw_only=True, tag="rollout_planned"):
-    """The rollout has looked at all targets. ``waves`` hold those that may need a change.
+    """The rollout has checked all targets. ``waves`` hold those that may need a change.
 
-    ``versions`` has a keyed digest of the content for each target that is not ``in_order``.
+    The targets ``in_order`` are up to date. Only records of 0.5 have ``versions``.
     """
 
     waves: list[PlannedWave]
@@ -523,12 +521,16 @@ class TargetJudged(Event, frozen=True, kw_only=True, tag="target_judged"):
 
 
 class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):
-    """The rollout has paused, asks about unknown verdicts, runs again, or has halted for good."""
+    """The rollout has paused, asks about unknown verdicts, runs again, or has halted for good.
+
+    ``needs_apply`` means that a retry would leave finished targets with outdated content.
+    """
 
     state: RolloutState
     wave: int
     reason: str = ""
     by_operator: bool = False
+    needs_apply: bool = False
 
 
 class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):

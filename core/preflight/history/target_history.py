@@ -104,10 +104,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     ``restart_cause`` names the task that needs a restart, as of ``restart_at``, or is empty.
     The dictionaries are keyed by playbook: ``started_checks`` has the keys of the health checks
     of its latest run, ``last_healthy`` its latest healthy verdict even if another has followed,
-    and ``applied_with`` the groups that its applies were started for. ``passed_checks`` has, by
-    key, the digest with which each check last passed, or whose values a rollout has since given to
-    the target. ``withheld_checks`` has the digests of those that failed with new values, which the
-    rollout then did not give to it.
+    and ``applied_with`` the groups that its applies were started for.
     """
 
     results: list[Result] = []
@@ -117,8 +114,6 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     started_checks: dict[str, list[str]] = {}
     last_healthy: dict[str, Health] = {}
     applied_with: dict[str, list[str]] = {}
-    passed_checks: dict[str, dict[str, str]] = {}
-    withheld_checks: list[str] = []
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
     legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
 
@@ -274,12 +269,10 @@ class _Summary:
         elif isinstance(event, TaskStarted) and event.phase == "apply" and examines_tasks:
             self._ledger(event.target).begin_change(run, event)
             self._withdraw_healthy(run, event)
-            self._history(event.target).withheld_checks = []
         elif isinstance(event, ItemFinished) and event.needs_restart:
             self._loops_to_restart.add((run.run_id, event.target, event.task))
         elif isinstance(event, HealthChecked):
             self._set_health(run, event)
-            self._note_check_values(run, event)
         elif isinstance(event, TargetStarted):
             self._begin_health(run, event)
         elif isinstance(event, RolloutPlanned):
@@ -320,21 +313,6 @@ class _Summary:
             health[run.playbook] = replace(verdict, check_keys=keys)
             if event.verdict == "healthy":
                 history.last_healthy[run.playbook] = health[run.playbook]
-
-    def _note_check_values(self, run: Run, event: HealthChecked) -> None:
-        history = self._history(event.target)
-        if event.phase == "before":
-            history.withheld_checks = [check.digest for check in event.checks if check.is_new]
-            return
-        passed = history.passed_checks.setdefault(run.playbook, {})
-        for check in event.checks:
-            was_given = run.mode == "apply" and check.is_new
-            if check.digest and (check.verdict == "healthy" or was_given):
-                passed[check.key] = check.digest
-            elif run.mode == "apply" and passed.get(check.key) != check.digest:
-                passed.pop(check.key, None)  # the target no longer has the values that passed
-        if run.mode == "apply" and event.checks:
-            history.withheld_checks = []
 
     def _begin_health(self, run: Run, event: TargetStarted) -> None:
         """Note the run's checks. A first verdict is unknown, in case the run dies before it."""

@@ -57,11 +57,6 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     health_of_apply: list[TaskSpec] = []  # what a review binds, even if this run leaves them out
     in_waves: bool = False
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
-    passed_checks: dict[str, str] = {}  # this and the next four are from its TargetHistory
-    withheld_checks: list[str] = []
-    last_verdict: Verdict | None = None
-    lacks_record: bool = False  # no apply of the playbook to it is recorded
-    is_behind: bool = False  # the last apply that made a change did not get to it
 
     @property
     def all_tasks(self) -> list[TaskSpec]:

@@ -154,7 +154,13 @@ def with_watched_targets(
     for plan in plans:
         name = plan.host.name
         if plan.health and name in retry.passed and any(covers(path, name) for path in retry.paths):
-            by_name.setdefault(name, msgspec.structs.replace(plan, tasks=[]))
+            watched = msgspec.structs.replace(
+                plan,
+                tasks=[],
+                earlier_statuses=retry.statuses.get(name, {}),
+                left_out_by_retry=frozenset(task.key for task in plan.tasks),
+            )
+            by_name.setdefault(name, watched)
     return [by_name[plan.host.name] for plan in plans if plan.host.name in by_name]
 
 

@@ -100,15 +100,8 @@ class Runner:
         if options.rollout is not None:
             from preflight.run.rollout.driver import Rollout
 
-            self._rollout = Rollout(
-                options.rollout,
-                plans,
-                self._runs,
-                self._run_in_slot,
-                context=context,
-                concurrency=max(1, options.concurrency),
-                is_retry=bool(options.retry_of),
-            )
+            concurrency = max(1, options.concurrency)
+            self._rollout = Rollout(options.rollout, self._runs, self._barriers, context, concurrency)
 
     async def run(self) -> int:
         """Run all targets and return the exit code."""
@@ -137,29 +130,29 @@ class Runner:
 
     async def _run_targets(self) -> None:
         if self._rollout is not None:
-            await self._rollout.run()
+            await self._rollout.run(self._run_target)
             self._statuses |= dict.fromkeys(self._rollout.lapsed, "failed")
             return
         async with asyncio.TaskGroup() as group:
             for name in self._runs:
                 group.create_task(self._run_target(name), name=name)
 
-    async def _run_target(self, name: str) -> None:
+    async def _run_target(self, name: str) -> str:
         try:
-            await self._run_in_slot(name, self._barriers)
+            return await self._run_in_slot(name)
         finally:
             self._barriers.leave(name)
 
-    async def _run_in_slot(self, name: str, barriers: BarrierGroup) -> str:
+    async def _run_in_slot(self, name: str) -> str:
         run = self._runs[name]
         async with Slot(self._running, self._connections, strict=self._options.fail_fast) as slot:
-            is_admitted = await barriers.admit(name, "connect")
+            is_admitted = self._rollout is None or await self._rollout.admit(name, "connect")
             request = self._context.control.request_for(name)
             if request is not None or not is_admitted:
                 self._statuses[name] = run.not_started(request)
                 return self._statuses[name]
             try:
-                status = await run.run(slot, barriers)
+                status = await run.run(slot, self._barriers, self._rollout)
             except Exception as exc:  # an internal error must not stop other targets
                 self._crashed = True
                 status = run.crashed(f"{type(exc).__name__}: {exc}")

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Literal, TypeAlias
 
 from preflight.errors import ConfigError
-from preflight.plan.waves import plan_waves
+from preflight.run.rollout.planning import plan_waves
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.external import copy
 from preflight_tui.console.home.session import Session

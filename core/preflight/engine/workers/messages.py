@@ -14,13 +14,13 @@ import msgspec
 from preflight.engine.run_config import RunConfig
 from preflight.events import AnyEvent, By, Diagnostic, Event, to_json
 from preflight.plan.planner import TargetPlan
-from preflight.run.scheduling.barriers import Stage
-from preflight.run.scheduling.content import Content
+from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 
 Method: TypeAlias = Literal[
     "admit",
-    "offer",
-    "edited_source",
+    "report",
+    "begin",
+    "ask",
     "acquire",
     "release",
     "arrive",
@@ -96,7 +96,7 @@ class ShowWire(_Message, frozen=True, kw_only=True, tag="show_wire"):
 
 
 class Call(_Message, frozen=True, tag="call"):
-    """A target's call to the limiter, the barriers or the state store of the main process.
+    """A target's call to the limiter, barriers, rollout or state store of the main process.
 
     It sets the arguments that its method takes. An asynchronous method has an ``id``, and gets a
     :class:`Reply` unless ``withdraw`` cancels the call with that id.
@@ -108,8 +108,9 @@ class Call(_Message, frozen=True, tag="call"):
     id: int = 0
     limit: int = 0
     stage: Stage = "connect"
-    content: Content = Content()
-    sources: Mapping[str, str] = {}
+    findings: Findings | None = None
+    change: TaskChange | None = None
+    sources: Sources = {}
     items: Mapping[int, str] = {}
     paths: Mapping[int, str] = {}
 

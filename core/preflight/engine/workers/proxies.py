@@ -11,8 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.engine.workers.messages import Call, Reply
-from preflight.run.scheduling.barriers import Stage
-from preflight.run.scheduling.content import Content
+from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 from preflight.run.state.model import UnfinishedWork
 
 
@@ -79,7 +78,7 @@ class RemoteState:
 
 
 class RemoteScheduler:
-    """The ``Limiter`` and the ``BarrierGroup`` of one target in a worker."""
+    """The ``Limiter``, the ``BarrierGroup`` and the rollout's ``Gate`` of one target in a worker."""
 
     def __init__(self, target: str, main: Caller) -> None:
         self._target = target
@@ -95,11 +94,15 @@ class RemoteScheduler:
     async def admit(self, target: str, stage: Stage) -> bool:
         return bool(await self._main.ask(Call("admit", target, stage=stage)))
 
-    async def offer(self, target: str, content: Content) -> bool:
-        return bool(await self._main.ask(Call("offer", target, content=content)))
+    async def report(self, target: str, findings: Findings) -> bool:
+        return bool(await self._main.ask(Call("report", target, findings=findings)))
 
-    async def edited_source(self, target: str, key: str, sources: Mapping[str, str]) -> str:
-        return str(await self._main.ask(Call("edited_source", target, key, sources=sources)))
+    async def begin(self, target: str, sources: Sources) -> bool:
+        return bool(await self._main.ask(Call("begin", target, sources=sources)))
+
+    async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
+        call = Call("ask", target, change=change, sources=sources)
+        return cast("Answer", await self._main.ask(call))
 
     def arrive(self, target: str, key: str) -> None:
         self._main.send(Call("arrive", target, key))

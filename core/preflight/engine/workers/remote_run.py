@@ -27,6 +27,7 @@ from preflight.events import (
 )
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
+from preflight.run.rollout.gate import Gate
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.target.target_run import TargetRun
@@ -71,7 +72,7 @@ class RemoteTargetRun(TargetRun):
         """The number of tasks per status, as counted by the worker if it finished."""
         return super().counts if self._final_event is None else self._final_event.counts
 
-    async def run(self, slot: Slot, barriers: BarrierGroup) -> str:
+    async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the target in a worker, serve its requests, and return its status."""
         send = self._assign(self)
         if send is None:
@@ -80,7 +81,7 @@ class RemoteTargetRun(TargetRun):
         unanswered: dict[int, asyncio.Task[None]] = {}  # by the id of the call
 
         async def reply(call: Call) -> None:
-            send(Reply(id=call.id, result=await self._invoke(call, slot, barriers)))
+            send(Reply(id=call.id, result=await self._invoke(call, slot, barriers, gate)))
             unanswered.pop(call.id, None)
 
         async with asyncio.TaskGroup() as group:
@@ -123,15 +124,17 @@ class RemoteTargetRun(TargetRun):
         if self._health_done is not None:
             self._health_done.set()
 
-    async def _invoke(self, call: Call, slot: Slot, barriers: BarrierGroup) -> object:
+    async def _invoke(self, call: Call, slot: Slot, barriers: BarrierGroup, gate: Gate | None) -> object:
         state = self._context.state
         match call.method:
-            case "admit":
-                return await barriers.admit(self._name, call.stage)
-            case "offer":
-                return await barriers.offer(self._name, call.content)
-            case "edited_source":
-                return await barriers.edited_source(self._name, call.task, call.sources)
+            case "admit" if gate:
+                return await gate.admit(self._name, call.stage)
+            case "report" if gate and call.findings:
+                return await gate.report(self._name, call.findings)
+            case "begin" if gate:
+                return await gate.begin(self._name, call.sources)
+            case "ask" if gate and call.change:
+                return await gate.ask(self._name, call.change, call.sources)
             case "acquire":
                 return await slot.reacquire()
             case "wait":

@@ -139,7 +139,7 @@ class Worker:
         scheduler = RemoteScheduler(target, self._main)
         try:
             async with Slot(scheduler, scheduler, strict=self._strict) as slot:
-                await self._runs[target].run(slot, scheduler)
+                await self._runs[target].run(slot, scheduler, scheduler)
         except Exception as exc:  # an internal error must not stop the other targets
             self._report_crash(target, exc)
 

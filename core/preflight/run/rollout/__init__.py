@@ -1,6 +1,12 @@
-"""Apply a change in waves, so that a bad one reaches one screen.
+"""Apply a change in waves, so that a bad one reaches one screen. See docs/guides/waves.md.
 
-:mod:`.states` explains the theory and holds the tables of transitions. :mod:`.machine` makes every
-decision, with the help of :mod:`.judging` and :mod:`.waves`; it has no clock and does no I/O.
-:mod:`.driver` connects it to the running targets, the timers and the console.
+The five rules, and where each is decided:
+
+1. All targets are checked first: :mod:`.turn`.
+2. Each change goes to one target first: :mod:`.proof`, with :mod:`.changes`.
+3. Targets that are already unhealthy go last: :mod:`.waves`.
+4. A changed target that fails or ends unhealthy counts against the limit: :mod:`.judging`.
+5. After a halt, the next rollout begins with the targets that it broke: :mod:`.outcome`.
+
+:mod:`.driver` runs the waves in the main process. Targets reach it only through :mod:`.gate`.
 """

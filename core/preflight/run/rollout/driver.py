@@ -1,278 +1,328 @@
-"""Run a rollout: admit the targets that its machine calls, check their health, and keep time."""
+"""Run a rollout. Begin reading at :meth:`Rollout._roll_out`.
+
+A wave runs in *rounds*: first the targets that try a change, and after their soak the others.
+Whatever happens meanwhile (a target ends, a check has a result, the operator pauses) moves a member
+and calls ``_update``, which halts if it must, and wakes all that wait.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 
 from preflight.control import RolloutCommand, Stopped
-from preflight.events import Diagnostic, Event, RolloutChanged, RolloutPlan, WaveChanged
-from preflight.plan.planner import TargetPlan
+from preflight.events import (
+    Diagnostic,
+    HealthChecked,
+    PlannedWave,
+    RolloutChanged,
+    RolloutPlan,
+    RolloutPlanned,
+    TargetJudged,
+    WaveChanged,
+)
+from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.run.context import RunContext
-from preflight.run.rollout.judging import TargetResult
-from preflight.run.rollout.machine import RolloutMachine
-from preflight.run.rollout.states import SOAKING, WATCHED, Phase, TargetState
-from preflight.run.scheduling.barriers import BarrierGroup, Barriers, Stage, barriers_for
-from preflight.run.scheduling.content import Content
-from preflight.run.target.content import content_version
-from preflight.run.target.target_run import TargetRun
-from preflight.system.listing import first_few
+from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
+from preflight.run.rollout.judging import Judge, describe, describe_suspects
+from preflight.run.rollout.members import IN_ROUND, ON_TRIAL, WAITING, WATCHED, Member, Members, State
+from preflight.run.rollout.planning import is_all_at_once
+from preflight.run.rollout.proof import Proof
+from preflight.run.rollout.watching import MemberRun, Watcher
+from preflight.run.rollout.waves import WaveFormer, not_at_risk
+from preflight.run.scheduling.barriers import Barriers
 
-WATCH_INTERVAL_S = 60.0
-_MAX_LISTED = 3
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
 
-RunTarget = Callable[[str, BarrierGroup], Awaitable[str]]
-"""Runs a target, or reports that it did not start, and returns its status."""
-
 
 class Rollout:
-    """Gives each target its turn when the machine says so. It is their ``BarrierGroup``."""
+    """One rollout. It is the ``Gate`` of its targets."""
 
     def __init__(
         self,
         plan: RolloutPlan,
-        plans: Sequence[TargetPlan],
-        runs: Mapping[str, TargetRun],
-        run_target: RunTarget,
-        *,
+        runs: Mapping[str, MemberRun],
+        barriers: Barriers,
         context: RunContext,
         concurrency: int,
-        is_retry: bool,
     ) -> None:
-        self._soak_s = plan.soak_ms / 1000
-        self._plans = {target.host.name: target for target in plans}
+        self._plan = plan
         self._runs = runs
-        self._run_target = run_target
-        self._context = context
-        self._control = control = context.control
-        self._machine = RolloutMachine(
-            plan, self._on_event, lambda: control.has_console, is_retry=is_retry
-        )
-        for name, member in self._machine.members.by_name.items():
-            member.last_verdict = self._plans[name].last_verdict
+        self._barriers = barriers
+        self._emit, self._control = context.emit, context.control
+        self._members = Members(plan)
+        self._proof = Proof(self._members, is_required=not is_all_at_once(plan))
+        self._judge = Judge(self._members, self._emit_judgement)
         self._group = asyncio.TaskGroup()
-        self._throttles = Barriers(())  # they also hold during the look
-        self._barriers = Barriers(())  # of the current round
-        self._check_slots = asyncio.Semaphore(concurrency)
-        self._check_locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+        self._watcher = Watcher(runs, self._group, concurrency, self._checked)
         self._turns: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
-        self._changed = asyncio.Event()
+        self._updated = asyncio.Event()
+        self._sources: Sources = {}  # as each was first used
+        self._unreachable: list[str] = []
+        self._wave = 0
+        self._is_paused = False
+        self._is_health_current = True  # no target has ended since all were last checked
+        self._announced: tuple[RolloutState, str] = ("running", "")
+        self.halt: RolloutChanged | None = None
+        self.lapsed: set[str] = set()  # the changed targets whose last check did not pass
 
-    @property
-    def halt(self) -> RolloutChanged | None:
-        return self._machine.halt
-
-    @property
-    def lapsed(self) -> list[str]:
-        """The changed targets that were not healthy when they were last checked."""
-        return [name for name, member in self._machine.members.by_name.items() if member.is_lapsed]
-
-    async def run(self) -> None:
-        """Look at all targets, and run the waves."""
+    async def run(self, run_target: Callable[[str], Awaitable[str]]) -> None:
+        """Run all targets with ``run_target``, which returns a target's status."""
         self._control.on_rollout_command = self._obey
         async with self._group:
-            for name in self._plans:
-                self._group.create_task(self._run_and_report(name), name=name)
-            watcher = self._group.create_task(self._watch_changed_targets())
+            for name in self._runs:
+                self._group.create_task(self._follow(name, run_target), name=name)
+            watching = self._group.create_task(self._watcher.watch(self._members))
             with suppress(Stopped):
                 async with self._control.scope(""):
-                    await self._follow_phases()
-            watcher.cancel()
-            self._update().cancel()
-            for name in self._plans:
+                    await self._roll_out()
+            watching.cancel()
+            self._watcher.is_stopped = True
+            self._update()
+            for name in self._runs:
                 self._turns[name].set()
 
-    async def _follow_phases(self) -> None:
-        machine = self._machine
-        await self._form_waves()
-        while not machine.is_over:
-            if machine.phase is Phase.SOAKING:
-                await self._soak()
-            elif machine.phase in (Phase.CONFIRMING, Phase.FINAL_CHECK):
-                await self._check_all(machine.names(*WATCHED))
-                if not self._update().is_over:
-                    machine.checked_all()
+    async def _roll_out(self) -> None:
+        members = self._members
+        if not await self._until(lambda: not members.count(State.CHECKING)):
+            return
+        self._emit_plan()
+        former = WaveFormer(self._plan, members.count(*WAITING))
+        while await self._until(self._can_choose) and (queue := self._queue()):
+            suspects = self._proof.suspects()
+            if ready := not_at_risk(queue, suspects):
+                await self._run_wave(former.next_wave(ready))
             else:
-                await self._changed.wait()
+                self._halt(describe_suspects(suspects, queue))
+        if not self._is_over and not self._is_health_current:
+            await self._watcher.check_all(members.having(*WATCHED))
 
-    async def _form_waves(self) -> None:
-        members = self._machine.members
-        await self._until(lambda: not members.count(TargetState.LOOKING))
-        versions = {
-            name: await content_version(self._plans[name], self._context)
-            for name, member in members.by_name.items()
-            if not member.is_in_order and not self._machine.is_over
-        }
-        if not self._update().is_over:
-            self._warn_without_record()
-            behind = {name for name, plan in self._plans.items() if plan.is_behind}
-            self._machine.form_waves(versions, behind)
+    async def _run_wave(self, wave: PlannedWave) -> None:
+        self._wave += 1
+        own = [self._members[name] for name in wave.targets]
+        while waiting := [each for each in own if each.state in (State.QUEUED, State.HELD)]:
+            if self._is_blocked():
+                await self._until(lambda: not self._is_blocked())
+            else:
+                await self._run_round(wave, waiting)
+            if self._is_over:
+                return
+        self._emit_wave(wave, "passed", [each for each in own if each.state is State.PASSED])
 
-    def _warn_without_record(self) -> None:
-        """Say what the look has found, but only a record of earlier applies could explain."""
-        members = self._machine.members.by_name.values()
-        unknown = [each for each in members if self._plans[each.name].lacks_record]
-        may_owe_task = [
-            each.name
-            for each in unknown
-            if each.is_in_order and any(task.on_change for task in self._plans[each.name].tasks)
-        ]
-        doubts = {"an on_change task failed there and is still due": may_owe_task}
-        if any(each.was_healthy and each.state is TargetState.QUEUED for each in members):
-            unwell = [each.name for each in unknown if not each.was_healthy]
-            doubts["this content is why a health check fails there"] = unwell
-        for doubt, names in doubts.items():
-            if names:
-                summary = (
-                    f"{first_few(names, _MAX_LISTED)}: no earlier apply is recorded, so preflight "
-                    f"cannot tell whether {doubt}; keep .preflight/ between runs"
-                )
-                self._on_event(Diagnostic(level="warning", summary=summary))
+    async def _run_round(self, wave: PlannedWave, waiting: Sequence[Member]) -> None:
+        members = self._members
+        self._proof.release_failed()
+        called = self._proof.next_round(waiting)
+        if not called:
+            self._halt("background tasks of several targets wait for each other's changes")
+            return
+        self._barriers.restart_with(member.name for member in called)
+        for member in called:
+            members.move(member, State.CALLED)
+            self._turns[member.name].set()
+        self._emit_wave(wave, "running", called)
+        if len(called) < len(waiting):
+            summary = f"one target goes first with each new change in wave {self._wave}"
+            self._emit(Diagnostic(level="info", summary=summary))
+        is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
+        if is_running and self._plan.soak_ms and members.count(State.SOAKING):
+            self._emit_wave(wave, "soaking", members.having(State.SOAKING))
+            await self._soak()
+        if not self._is_over:
+            for member in members.having(State.SOAKING):
+                members.move(member, State.PASSED)
+                self._proof.passed(member)
 
     async def _soak(self) -> None:
-        """Check the wave about ten times, until the time is up or the soak is abandoned."""
-        machine, this_round = self._machine, self._barriers
-        interval_s = max(self._soak_s / _CHECKS_PER_SOAK, _MIN_SOAK_INTERVAL_S)
-        deadline = time.monotonic() + self._soak_s
-
-        def has_ended() -> bool:
-            return machine.phase is not Phase.SOAKING or self._barriers is not this_round
-
-        while True:
-            remaining_s = deadline - time.monotonic()
+        """Check the round about ten times, then all changed targets. A pause prolongs the soak."""
+        members, soak_s = self._members, self._plan.soak_ms / 1000
+        interval_s = max(soak_s / _CHECKS_PER_SOAK, _MIN_SOAK_INTERVAL_S)
+        deadline = time.monotonic() + soak_s
+        while (remaining_s := deadline - time.monotonic()) > 0:
             with suppress(TimeoutError):
                 async with asyncio.timeout(min(interval_s, remaining_s)):
-                    await self._until(has_ended)
-            if self._update().is_over or has_ended():
+                    await self._until(lambda: not members.count(*ON_TRIAL))
+                    return
+            if remaining_s > interval_s:
+                self._watcher.start_checks(members.having(*ON_TRIAL))
+        while await self._until(lambda: not self._is_blocked()):
+            await self._watcher.check_all(members.having(*WATCHED))
+            if not self._is_blocked():
+                self._is_health_current = True
                 return
-            if remaining_s <= interval_s:
-                machine.soak_time_is_up()
-                return
-            self._start_checks(machine.names(*SOAKING))
 
-    async def _watch_changed_targets(self) -> None:
-        while True:
-            await asyncio.sleep(WATCH_INTERVAL_S)
-            self._start_checks(self._machine.names(*WATCHED))
+    def _queue(self) -> list[Member]:
+        return [member for member in self._members if member.state is State.QUEUED]
 
-    def _start_checks(self, names: Iterable[str]) -> None:
-        """Check the targets that are not being checked, so that a slow one delays no other."""
-        for name in names:
-            if not self._check_locks[name].locked():
-                self._group.create_task(self._check(name))
+    def _can_choose(self) -> bool:
+        count = self._members.count
+        return not self._is_blocked() and (count(State.QUEUED) > 0 or not count(*WAITING))
 
-    async def _check_all(self, names: Sequence[str]) -> None:
-        # These tasks belong to the run, so that a cancel reaches them only by their scopes.
-        if checks := [self._group.create_task(self._check(name)) for name in names]:
-            await asyncio.wait(checks)
+    def _is_blocked(self) -> bool:
+        """Return whether a pause or an open question keeps further targets from beginning."""
+        count = self._members.count
+        return count(State.IN_DOUBT) > 0 or (self._is_paused and count(*WAITING, *IN_ROUND) > 0)
 
-    async def _check(self, name: str) -> None:
-        async with self._check_locks[name], self._check_slots:
-            if self._machine.is_over:
-                return
-            run, is_soaking = self._runs[name], self._machine.state_of(name) in SOAKING
-            health = await run.check_health(retries_connection=is_soaking)
-            if health and health.verdict == "unknown" and health.checks and not is_soaking:
-                health = await run.check_health()  # it may have been switched off in mid-check
-        if health is not None:
-            self._update().checked(name, health)
-        elif (request := self._control.request_for(name)) is not None and request.path:
-            self._update().check_cancelled(name)
+    @property
+    def _is_over(self) -> bool:
+        return self._watcher.is_stopped or self._control.request_for("") is not None
 
-    def _on_event(self, event: Event) -> None:
-        """Publish an event of the machine, and do what it says."""
-        self._context.emit(event)
-        if isinstance(event, WaveChanged) and event.state == "running":
-            self._barriers = barriers_for([self._plans[name] for name in event.targets])
-            for name in event.targets:
-                self._turns[name].set()
-        elif isinstance(event, RolloutChanged) and event.state == "halted":
-            for name in sorted(self._machine.names(TargetState.OFFLINE)):
-                self._control.cancel(name, "halt")
+    async def _until(self, condition: Callable[[], bool]) -> bool:
+        """Wait until ``condition`` holds. Return False if the rollout is over."""
+        while not self._is_over and not condition():
+            await self._updated.wait()
+        return not self._is_over
 
-    async def _run_and_report(self, name: str) -> None:
-        status, run = "failed", self._runs[name]
+    # The gate.
+
+    async def admit(self, target: str, stage: Stage) -> bool:
+        member = self._members[target]
+        if self._is_over:
+            return False
+        if stage == "turn":
+            await self._turns[target].wait()
+            self._turns[target].clear()
+        elif stage == "connect":
+            if await self._until(lambda: not self._is_blocked()) and member.state is State.CALLED:
+                self._members.move(member, State.RUNNING)
+        elif stage == "offline":
+            self._judge.rule(member, State.OFFLINE, "is offline")
+            self._set_aside(member, State.OFFLINE)
+        else:
+            self._set_aside(member, State.CHECKING)
+        return not self._is_over
+
+    async def report(self, target: str, findings: Findings) -> bool:
+        member = self._members[target]
+        member.findings = findings
+        self._proof.note(member, [*findings.has, *findings.needs])
+        if not findings.is_up_to_date:
+            member.health = self._runs[target].health.get("before")
+            self._set_aside(member, State.QUEUED)
+        return findings.is_up_to_date and not member.is_resumed
+
+    async def begin(self, target: str, sources: Sources) -> bool:
+        member = self._members[target]
+        if member.state is State.CHECKING:  # it was offline when it was called
+            self._set_aside(member, State.QUEUED)
+            return False
+        member.is_changed = member.is_resumed
+        return await self._until(lambda: not self._is_blocked()) and self._are_unedited(sources)
+
+    async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
+        member = self._members[target]
+        if not self._are_unedited(sources):
+            return "stop"
+        if not self._proof.claim(member, change):
+            summary = f"{target} waits before {change.name!r}, which another target tries first"
+            self._emit(Diagnostic(level="info", summary=summary))
+            self._set_aside(member, State.HELD)
+            return "wait"
+        self._sources |= sources
+        member.is_changed = True
+        return "go"
+
+    def _set_aside(self, member: Member, state: State) -> None:
+        self._barriers.leave(member.name)
+        self._members.move(member, state)
+        self._update()
+
+    def _are_unedited(self, sources: Sources) -> bool:
+        for path, digest in sources.items():
+            if self._sources.get(path, digest) != digest:
+                self._halt(f"{path} was edited during the rollout", needs_apply=True)
+                return False
+        return True
+
+    # What happens meanwhile.
+
+    async def _follow(self, name: str, run_target: Callable[[str], Awaitable[str]]) -> None:
+        status, member, run = "failed", self._members[name], self._runs[name]
         try:
-            status = await self._run_target(name, self)
+            status = await run_target(name)
         finally:
-            self._barriers.leave(name)
-            self._throttles.leave(name)
-            result = TargetResult(
-                status=status,
-                counts=run.counts,
-                after=run.health.get("after"),
-                has_unreviewed_change=run.has_unreviewed_change,
-            )
-            self._update().finished(name, result)
+            if status == "unreachable":
+                self._unreachable.append(name)
+            member.health = run.health.get("after", member.health)
+            self._judge.finished(member, status, run.counts)
+            self._is_health_current = False
+            self._update()
+
+    def _checked(self, member: Member, health: HealthChecked | None) -> None:
+        request = self._control.request_for(member.name)
+        if health is not None:
+            self._judge.checked(member, health)
+        elif request is not None and request.path and member.state in WATCHED:
+            self._judge.rule(member, State.FAILED, "was cancelled")
+        self.lapsed.discard(member.name)
+        if member.is_unwell or member.state is State.FAILED:
+            self.lapsed.add(member.name)
+        self._update()
 
     def _obey(self, command: RolloutCommand | None) -> None:
         """Follow an operator's command. ``None`` means that a console has left."""
-        if command is None:
-            self._update().advance()
+        if command == "halt":
+            self._halt("by the operator", by_operator=True)
+        elif command == "accept" and not self._is_over:
+            self._judge.accept_doubts()
+        elif command is not None:
+            self._is_paused = command == "pause"
+        self._update()
+
+    def _update(self) -> None:
+        self._updated.set()
+        self._updated = asyncio.Event()
+        if self._is_over:
+            return
+        if not self._control.has_console:
+            self._judge.fail_doubts()
+        if reason := self._judge.reason_to_halt(self._proof, self._plan.max_failed):
+            self._halt(reason)
         else:
-            self._update().obey(command)
+            self._emit_state()
 
-    def _update(self) -> RolloutMachine:
-        """Return the machine for an input. All waiters look at it again after the caller's turn."""
-        if self._control.request_for("") is not None:
-            self._machine.cancel()
-        self._changed.set()
-        self._changed = asyncio.Event()
-        return self._machine
+    def _halt(self, reason: str, *, by_operator: bool = False, needs_apply: bool = False) -> None:
+        if self._is_over:
+            return
+        self._watcher.is_stopped = True
+        self.halt = RolloutChanged(
+            state="halted",
+            wave=self._wave or 1,
+            reason=reason,
+            by_operator=by_operator,
+            needs_apply=needs_apply,
+        )
+        self._emit(self.halt)
+        for member in self._members.having(State.OFFLINE):
+            self._control.cancel(member.name, "halt")
+        self._update()
 
-    async def _until(self, condition: Callable[[], bool]) -> None:
-        """Wait until ``condition`` holds, or the rollout is over."""
-        while not self._machine.is_over and not condition():
-            await self._changed.wait()
+    # Events.
 
-    # The interface of BarrierGroup.
+    def _emit_plan(self) -> None:
+        members = self._members
+        waves = WaveFormer(self._plan, members.count(*WAITING)).all_waves(self._queue())
+        in_order = [each.name for each in members if each.findings.is_up_to_date]
+        gone = set(self._unreachable)
+        offline = [m.name for m in members if m.name in gone or m.state is State.OFFLINE]
+        self._emit(RolloutPlanned(waves=waves, in_order=in_order, offline=offline))
 
-    async def admit(self, target: str, stage: Stage) -> bool:
-        machine = self._machine
-        if machine.is_over:
-            return False
-        if stage == "connect":
-            await self._until(lambda: not machine.is_blocked)
-        elif stage == "offline":
-            self._turns[target].clear()
-            self._barriers.leave(target)
-            self._update().went_offline(target)
-            return True
-        elif stage == "online":
-            self._update().came_online(target)
-        else:
-            await self._turns[target].wait()
-        return not machine.is_over
+    def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
+        names = [member.name for member in members]
+        self._emit(WaveChanged(wave=self._wave, name=wave.name, state=state, targets=names))
 
-    async def offer(self, target: str, content: Content) -> bool:
-        if content.is_in_order:
-            return self._machine.found_in_order(target, content)
-        self._throttles.leave(target)
-        await self._until(lambda: not self._machine.is_blocked)
-        # Queuing the round's last target begins the next round, which may give this one its turn.
-        this_round = self._barriers
-        self._turns[target].clear()
-        may_begin = self._update().offer(target, content, self._runs[target].health.get("before"))
-        if not may_begin:
-            this_round.leave(target)
-        return may_begin
+    def _emit_judgement(self, member: Member, judgement: Judgement) -> None:
+        wave, reason = self._wave or 1, member.reason
+        self._emit(TargetJudged(target=member.name, wave=wave, judgement=judgement, reason=reason))
 
-    async def edited_source(self, target: str, key: str, sources: Mapping[str, str]) -> str:
-        return self._update().edited_source(sources)
-
-    def arrive(self, target: str, key: str) -> None:
-        self._barriers.arrive(target, key)
-
-    async def wait(self, key: str) -> None:
-        await self._barriers.wait(key)
-
-    async def take_turn(self, target: str, key: str, limit: int) -> None:
-        await self._throttles.take_turn(target, key, limit)
-
-    def end_turn(self, target: str, key: str) -> None:
-        self._throttles.end_turn(target, key)
+    def _emit_state(self) -> None:
+        state: RolloutState = "paused" if self._is_paused else "running"
+        if reason := describe(self._members.having(State.IN_DOUBT)):
+            state = "asking"
+        if (state, reason) != self._announced:
+            self._announced = state, reason
+            self._emit(RolloutChanged(state=state, wave=self._wave or 1, reason=reason))

@@ -1,114 +1,118 @@
-"""What a target's result, and each later verdict, says about the change."""
+"""Rule 4: which targets count as failed, and when that halts the rollout."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
+import shlex
+from collections.abc import Callable, Collection, Mapping, Sequence
 
-import msgspec
+from preflight.events import Counts, HealthChecked
+from preflight.events.types import Judgement
+from preflight.run.rollout.members import IN_ROUND, WAITING, WATCHED, Member, Members, State
+from preflight.run.rollout.proof import Proof
+from preflight.system.listing import first_few
 
-from preflight.events import Counts, HealthChecked, Verdict
-from preflight.run.rollout.states import TargetEvent
-from preflight.run.target.health import describe_item
-
-IN_ORDER = "needed no change"
-
-
-class TargetResult(msgspec.Struct, frozen=True, kw_only=True):
-    """How a target's run ended, with its health ``after`` the tasks."""
-
-    status: str
-    counts: Counts = Counts()
-    after: HealthChecked | None = None
-    has_unreviewed_change: bool = False
-
-
-class Ruling(NamedTuple):
-    """An event for the target's state machine. ``reason`` reads on from the target's name."""
-
-    event: TargetEvent
-    reason: str = ""
-    is_broken: bool = False
+_MAX_LISTED = 3
+_ENDINGS = {"unreachable": "was unreachable", "refused": "was refused", "cancelled": "was cancelled"}
+_JUDGEMENTS: dict[State, Judgement] = {
+    State.OFFLINE: "inconclusive",
+    State.UNCHANGED: "inconclusive",
+    State.SOAKING: "proving",
+    State.IN_DOUBT: "unknown",
+    State.FAILED: "failed",
+}
 
 
-def is_bad(health: HealthChecked | None) -> bool:
-    return health is not None and health.verdict in ("unhealthy", "unknown")
+class Judge:
+    """Moves targets by their results and their health, and ``announce``s each judgement."""
+
+    def __init__(self, members: Members, announce: Callable[[Member, Judgement], None]) -> None:
+        self._members = members
+        self._announce = announce
+        self._accepted: set[Member] = set()  # the operator has vouched for their unknown health
+
+    def rule(self, member: Member, state: State, reason: str = "") -> None:
+        self._members.move(member, state)
+        member.reason = reason
+        self._announce(member, _JUDGEMENTS[state])
+
+    def finished(self, member: Member, status: str, counts: Counts) -> None:
+        """Judge a target whose run has ended."""
+        ending = _ENDINGS.get(status, "")
+        if not ending and (counts.failed or (status == "failed" and not member.is_unwell)):
+            ending = "failed"
+        if status == "not_started":
+            self._members.move(member, State.UNCHANGED)
+        elif member.passed_earlier and member.health and not ending:
+            self._members.move(member, State.PASSED)
+            self.checked(member, member.health)
+        elif not member.is_changed or status == "refused":
+            self.rule(member, State.UNCHANGED, ending or "needed no change")
+        elif ending:
+            self.rule(member, State.FAILED, ending)
+        elif member.health and member.is_unwell:
+            self._rule_unwell(member, member.health)
+        elif member.health and member.health.verdict is None:
+            self.rule(member, State.SOAKING, "has no health check that applies to it")
+        else:
+            self.rule(member, State.SOAKING)
+
+    def checked(self, member: Member, health: HealthChecked) -> None:
+        """Judge a changed target by a later health check."""
+        if member.state not in WATCHED:  # it failed while this check was waiting
+            return
+        member.health = health
+        if not member.is_unwell:
+            self._accepted.discard(member)
+        elif member.is_unhealthy or self._raises_doubt(member, health):
+            self._rule_unwell(member, health)
+
+    def accept_doubts(self) -> None:
+        for member in self._members.having(State.IN_DOUBT):
+            self._accepted.add(member)
+            self.rule(member, State.SOAKING, "was accepted by the operator")
+
+    def fail_doubts(self) -> None:
+        for member in self._members.having(State.IN_DOUBT):
+            self.rule(member, State.FAILED, member.reason)
+
+    def reason_to_halt(self, proof: Proof, max_failed: int) -> str:
+        """Return why the rollout must halt, if it must. The limit needs a target left to spare."""
+        failed = self._members.having(State.FAILED)
+        if broken := [each for each in failed if each.is_unwell and proof.was_first(each)]:
+            note = "; it was the first to try a change" if max_failed else ""
+            return describe(broken) + note + _way_around(broken)
+        if len(failed) > max_failed and self._members.count(*WAITING, State.CALLED):
+            excess = f"more than {max_failed} failed: " if max_failed else ""
+            return excess + describe(failed) + _way_around(failed)
+        return ""
+
+    def _raises_doubt(self, member: Member, health: HealthChecked) -> bool:
+        if member in self._accepted or member.state is State.IN_DOUBT:
+            return False
+        # After its soak it may be switched off. And at the end, there is nothing left to ask.
+        matters = bool(health.checks) and self._members.count(*WAITING, *IN_ROUND) > 0
+        return member.state is State.SOAKING or matters
+
+    def _rule_unwell(self, member: Member, health: HealthChecked) -> None:
+        if member.is_unhealthy:
+            self.rule(member, State.FAILED, f"is unhealthy: {health.reason}")
+        else:
+            self.rule(member, State.IN_DOUBT, f"has unknown health: {health.reason}")
 
 
-def is_unreachable(health: HealthChecked) -> bool:
-    return health.verdict == "unknown" and not health.checks
+def describe(members: Sequence[Member]) -> str:
+    listed = [f"{member.name} {member.reason}" for member in members]
+    more = f"; and {len(listed) - _MAX_LISTED} more" if len(listed) > _MAX_LISTED else ""
+    return "; ".join(listed[:_MAX_LISTED]) + more
 
 
-def has_failed(result: TargetResult) -> bool:
-    """Return whether a target has failed for another reason than its health."""
-    return result.counts.failed > 0 or (result.status == "failed" and not is_bad(result.after))
+def describe_suspects(suspects: Mapping[str, set[Member]], queue: Sequence[Member]) -> str:
+    change = next(each for one in queue for each in one.findings.needs if each.task in suspects)
+    holders = suspects[change.task]
+    names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
+    return f"only unhealthy targets have the change {change.name!r}: {names}{_way_around(holders)}"
 
 
-def judge_without_turn(result: TargetResult) -> Ruling:
-    """Judge a target that ended before the rollout let it change anything."""
-    if result.status == "refused":
-        return Ruling(TargetEvent.FAIL, "was refused")
-    if has_failed(result):
-        return Ruling(TargetEvent.FAIL, "failed")
-    reasons = {"unreachable": "was unreachable", "cancelled": "was cancelled"}
-    return Ruling(TargetEvent.END_UNCHANGED, reasons.get(result.status, IN_ORDER))
-
-
-def judge_result(
-    result: TargetResult, old_fault: HealthChecked | None, *, must_soak: bool, is_proved: bool
-) -> Ruling:
-    """Judge a target that had its turn. One that ``must_soak`` counts as changed."""
-    if result.status == "cancelled":
-        return Ruling(TargetEvent.FAIL, "was cancelled")
-    if result.has_unreviewed_change:
-        return Ruling(TargetEvent.FAIL, "needs a change that differs from the review")
-    if has_failed(result):
-        return Ruling(TargetEvent.FAIL, "failed")
-    after, has_changed = result.after, must_soak or result.counts.changed > 0
-    if after is not None and is_bad(after):
-        ruling = judge_bad_health(after, old_fault if is_proved or not has_changed else None)
-        # A command may do harm although it reports no change.
-        if has_changed or ruling.event is not TargetEvent.EXCUSE:
-            return ruling
-    if not has_changed:
-        return Ruling(TargetEvent.END_UNCHANGED, IN_ORDER)
-    if after is not None and after.verdict is None:
-        return Ruling(TargetEvent.END_HEALTHY, "has no health check that applies to it")
-    return Ruling(TargetEvent.END_HEALTHY)
-
-
-def judge_bad_health(health: HealthChecked, excuse: HealthChecked | None) -> Ruling:
-    """Judge a changed target that is not healthy. The faults in ``excuse`` do not count."""
-    if fault := _unexcused(health, excuse, "unhealthy"):
-        return Ruling(TargetEvent.FAIL, f"is unhealthy: {fault}", is_broken=True)
-    if doubt := _unexcused(health, excuse, "unknown"):
-        return Ruling(TargetEvent.DOUBT, f"has unknown health: {doubt}")
-    if health.verdict == "unknown":
-        return Ruling(TargetEvent.EXCUSE, "was not known to be healthy before either")
-    return Ruling(TargetEvent.EXCUSE, "was already unhealthy")
-
-
-def _unexcused(health: HealthChecked, excuse: HealthChecked | None, verdict: Verdict) -> str:
-    """Describe what has this verdict anew.
-
-    Unknown health does not excuse an unhealthy target, and nothing excuses a lost connection.
-    """
-    if excuse is None or excuse.verdict not in (verdict, "unhealthy") or is_unreachable(health):
-        return (health.reason or verdict) if health.verdict == verdict else ""
-    return new_failure(excuse, health, verdict)
-
-
-def new_failure(before: HealthChecked, after: HealthChecked, verdict: Verdict) -> str:
-    """Describe a check or loop item that has this verdict, but did not fail before the change."""
-    earlier = {check.key: check for check in before.checks}
-    for check in after.checks:
-        if check.ignored or (old := earlier.get(check.key)) is None:
-            continue
-        if old.verdict == "healthy" and check.verdict == verdict:
-            return f"{check.name}: {check.message}"
-        if not old.items:
-            continue
-        failed = {item.key for item in old.items if item.verdict != "healthy"}
-        for item in check.items:
-            if item.verdict == verdict and item.key not in failed:
-                return f"{check.name}: {describe_item(item)}"
-    return ""
+def _way_around(members: Collection[Member]) -> str:
+    others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
+    return f"; if the change is not the cause, apply with -t {others}"

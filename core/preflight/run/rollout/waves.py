@@ -1,4 +1,4 @@
-"""Form the waves from the targets that need a change.
+"""Rules 3 and 5: form the waves from the resumed targets, then the healthy ones, then the others.
 
 The plan in ``run_started`` divides all selected targets. Here it serves only as the list of
 entries, and says who belongs to which group. Each wave is filled when it begins, so that a target
@@ -7,41 +7,47 @@ which comes online late finds its place.
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from preflight.events import PlannedWave
+from preflight.events import PlannedWave, RolloutPlan
 from preflight.project.rollout import REST, amount
 from preflight.run.rollout.members import Member
+from preflight.run.rollout.outcome import failed_checks
+from preflight.run.rollout.planning import is_all_at_once
 
 
 class WaveFormer:
     """Hands out one wave after another. A percentage is a share of ``total`` targets."""
 
-    def __init__(self, entries: Sequence[PlannedWave], total: int) -> None:
-        self._entries = deque(entry for entry in entries if entry.kind != "resumed")
+    def __init__(self, plan: RolloutPlan, total: int) -> None:
+        self._entries = [entry for entry in plan.waves if entry.kind != "resumed"]
+        self._is_all_at_once = is_all_at_once(plan)
         self._total = total
         self._last = PlannedWave(name=REST, kind="rest", targets=[])  # it repeats
-        if entries and entries[-1].kind == "size":
-            self._last = entries[-1]
+        if self._entries and self._entries[-1].kind == "size":
+            self._last = self._entries[-1]
 
     def next_wave(self, queue: Sequence[Member]) -> PlannedWave:
-        """Return the next wave that has a target of ``queue``, which must not be empty."""
-        if resumed := [member.name for member in queue if member.is_resumed]:
-            return PlannedWave(name="resumed", kind="resumed", targets=resumed)
-        names = [member.name for member in queue]
-        while True:
-            wave = self._fill(self._entries.popleft() if self._entries else self._last, names)
-            if wave.targets:
+        """Use up the first entry that has a target of ``queue``, which must not be empty."""
+        if resumed := [member for member in queue if member.is_resumed]:
+            resumed.sort(key=lambda member: not member.is_unwell)  # a wrong fix harms those least
+            return PlannedWave(name="resumed", kind="resumed", targets=[m.name for m in resumed])
+        names = [member.name for member in queue if not member.is_unwell]
+        if not names or self._is_all_at_once:
+            names = [m.name for m in sorted(queue, key=lambda m: len(failed_checks(m.health)))]
+        for entry in self._entries:
+            if (wave := self._fill(entry, names)).targets:
+                self._entries.remove(entry)
                 return wave
+        return self._fill(self._last, names)
 
-    def forecast(self, queue: Sequence[Member]) -> list[PlannedWave]:
-        """Return all waves, as they will be if nothing intervenes."""
-        former, waves = WaveFormer(self._entries, self._total), list[PlannedWave]()
+    def all_waves(self, queue: Sequence[Member]) -> list[PlannedWave]:
+        """Return the waves as they will be if nothing intervenes."""
+        waves: list[PlannedWave] = []
         while queue:
-            waves.append(former.next_wave(queue))
+            waves.append(self.next_wave(queue))
             taken = set(waves[-1].targets)
             queue = [member for member in queue if member.name not in taken]
         return waves
@@ -63,3 +69,17 @@ class WaveFormer:
 def _within(group: PlannedWave, names: Sequence[str]) -> list[str]:
     members = set(group.targets)
     return [name for name in names if name in members]
+
+
+def not_at_risk(queue: Sequence[Member], suspects: Mapping[str, set[Member]]) -> list[Member]:
+    """Return the targets that need no suspect change.
+
+    Unhealthy targets that each have what another needs, as new machines may, do not stop each other.
+    """
+    holders = {
+        member: {each for change in member.findings.needs for each in suspects.get(change.task, ())}
+        for member in queue
+    }
+    safe = [member for member in queue if not holders[member]]
+    involved = {holder for each in suspects.values() for holder in each}
+    return safe or [each for each in queue if each in involved and holders[each] <= holders.keys()]

@@ -8,27 +8,10 @@ from itertools import islice
 from typing import Literal, Protocol, TypeAlias
 
 from preflight.plan.planner import TargetPlan
-from preflight.run.scheduling.content import Content
-
-Stage: TypeAlias = Literal["connect", "offline", "online", "held"]
-"""A target is about to connect, to wait while it is offline, to go on after that, or to wait for
-its turn."""
 
 
 class BarrierGroup(Protocol):
     """The barriers of a run, in this process or in the main process."""
-
-    async def admit(self, target: str, stage: Stage) -> bool:
-        """Wait until a rollout lets the target go on. Return False if it may not."""
-        ...
-
-    async def offer(self, target: str, content: Content) -> bool:
-        """Return whether a rollout lets the target go on with this content. If not, it is held."""
-        ...
-
-    async def edited_source(self, target: str, key: str, sources: Mapping[str, str]) -> str:
-        """Return the path of a task's source that was edited during a rollout, if there is one."""
-        ...
 
     def arrive(self, target: str, key: str) -> None:
         """Record that the target has reached the task, even if it will skip it."""
@@ -56,15 +39,10 @@ class Barriers:
         self._open: dict[str, asyncio.Event] = {}
         self._throttles: dict[str, _Throttle] = {}
 
-    async def admit(self, target: str, stage: Stage) -> bool:
-        """Admit every target: only a rollout holds any back."""
-        return True
-
-    async def offer(self, target: str, content: Content) -> bool:
-        return True
-
-    async def edited_source(self, target: str, key: str, sources: Mapping[str, str]) -> str:
-        return ""
+    def restart_with(self, targets: Iterable[str]) -> None:
+        """Close the barriers again for the next targets of a rollout."""
+        self._active = set(targets)
+        self._open.clear()
 
     def arrive(self, target: str, key: str) -> None:
         """Record that the target has reached the task, even if it will skip it."""

@@ -6,11 +6,11 @@ import asyncio
 import random
 import time
 from collections.abc import Awaitable, Callable
+from typing import Literal
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
 from preflight.events import Event, TargetWaiting
 from preflight.interfaces.target import Target
-from preflight.run.scheduling.barriers import Stage
 from preflight.run.scheduling.limiter import Slot
 
 FIRST_DELAY_S = 1.0
@@ -22,7 +22,7 @@ async def connect_when_online(
     slot: Slot,
     deadline: float,
     emit: Callable[[Event], None],
-    admit: Callable[[Stage], Awaitable[bool]],
+    admit: Callable[[Literal["offline", "online"]], Awaitable[bool]],
 ) -> None:
     """Enter ``target``, retrying without a slot until the monotonic ``deadline``.
 

@@ -38,14 +38,13 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import STATUS_FIELDS, Result
 from preflight.run.context import Modules, TargetContext, discard_lines
 from preflight.run.state.digests import canonical_json
-from preflight.run.target.check_values import CheckValues
 from preflight.run.task.results import absent_results
 from preflight.run.task.task_run import TaskRun
 
 DEFAULT_TIMEOUT_S = 300.0
 """The limit for a check that has none, so that one hung target cannot stall a fleet."""
 _MAX_MESSAGE_CHARS = 500
-# Before a change there is no restart to wait for, but one slip must not count as an old fault.
+# Before a change there is no restart to wait for, but one slip must not put a target last.
 _MAX_RETRIES_BEFORE = 1
 # Any other failure is about the check itself, and says nothing about the target.
 _FINDINGS = (Reason.UNHEALTHY, Reason.ASSERTION_FAILED, Reason.TIMEOUT)
@@ -56,20 +55,18 @@ async def evaluate_health(
     context: TargetContext,
     phase: HealthPhase,
     before: HealthChecked | None,
-    changes: Sequence[TaskSpec],
 ) -> HealthChecked | None:
     """Run the checks in order up to the first unhealthy one; return ``None`` after a cancel.
 
     A rollout compares each check with its outcome ``before`` the change, so it runs them all on a
     target that had a fault then. Emits ``health_started``, and leaves it to the caller to emit
-    the result. ``changes`` are the tasks that have changed the target, or may be about to.
+    the result.
     """
     start, name = time.monotonic(), plan.host.name
     context.emit(HealthStarted(target=name, phase=phase))
     checks = [spec for spec in plan.health if spec.key not in plan.skipped_by_tag]
     if phase == "before":
         checks = [replace(spec, retries=min(spec.retries, _MAX_RETRIES_BEFORE)) for spec in checks]
-    values = CheckValues(plan, context, changes)
     pictures = deque([b""], maxlen=1)
     context = replace(
         context,
@@ -95,7 +92,6 @@ async def evaluate_health(
         if context.control.request_for(name) is not None:
             return None
         if outcome is not None:
-            outcome = values.label(outcome)
             outcomes.append(outcome)
             if outcome.verdict == "unhealthy" and not outcome.ignored and not runs_all:
                 break
@@ -167,11 +163,11 @@ async def _run_check(spec: TaskSpec, context: TargetContext) -> CheckOutcome | N
     entries = cast("list[Result]", task_run.result("ok").get("results", []))
     items = [*_item_outcomes(outcome, entries, finished_items, context.mask, inputs.is_command)]
     if verdict == "unknown" and (bad := [item for item in items if item.verdict == "unhealthy"]):
-        outcome = replace(outcome, verdict="unhealthy", message=describe_item(bad[0]))
+        outcome = replace(outcome, verdict="unhealthy", message=_describe_item(bad[0]))
     return replace(outcome, items=items)
 
 
-def describe_item(item: CheckOutcome) -> str:
+def _describe_item(item: CheckOutcome) -> str:
     return f"item {item.name}: {item.message}"
 
 

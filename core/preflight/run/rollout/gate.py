@@ -1,0 +1,54 @@
+"""The interface through which a target, in any process, talks to its rollout."""
+
+from __future__ import annotations
+
+from typing import Literal, Protocol, TypeAlias
+
+import msgspec
+
+Stage: TypeAlias = Literal["connect", "offline", "online", "turn"]
+"""A target is about to connect, has gone offline, has come online, or waits to be called."""
+Answer: TypeAlias = Literal["go", "wait", "stop"]
+Sources: TypeAlias = dict[str, str]
+"""The digests of files and folders on the controller, by path."""
+
+
+class TaskChange(msgspec.Struct, frozen=True):
+    """What one task does on one target, as digests that can be compared between targets."""
+
+    task: str
+    name: str
+    values: frozenset[str] = frozenset()  # the variables and sources that it reads
+    items: frozenset[str] = frozenset()  # of a loop
+    diffs: frozenset[str] = frozenset()  # of a plugin, which may get its content from anywhere
+    only_deletes: bool = False
+
+
+class Findings(msgspec.Struct, frozen=True, kw_only=True):
+    """What the first check has found on a target."""
+
+    is_up_to_date: bool = False
+    needs: list[TaskChange] = []
+    has: list[TaskChange] = []
+    done: frozenset[str] = frozenset()  # the tasks that a retried run has completed
+    checks: frozenset[str] = frozenset()  # digests of its health checks and of their variables
+
+
+class Gate(Protocol):
+    """The rollout, as a target sees it."""
+
+    async def admit(self, target: str, stage: Stage) -> bool:
+        """Wait until the target may go on. Return False if the rollout is over."""
+        ...
+
+    async def report(self, target: str, findings: Findings) -> bool:
+        """Return whether the target may finish without a turn."""
+        ...
+
+    async def begin(self, target: str, sources: Sources) -> bool:
+        """Return whether a called target may run its first task."""
+        ...
+
+    async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
+        """Ask to make a change now. After ``wait``, ask again in the next turn."""
+        ...

@@ -1,0 +1,136 @@
+"""Rule 5: read from the events of past rollouts which targets the next one begins with."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+import msgspec
+
+from preflight.events import (
+    Event,
+    HealthChecked,
+    RolloutChanged,
+    RolloutPlanned,
+    RunStarted,
+    TargetJudged,
+    TaskStarted,
+    WaveChanged,
+)
+
+
+def failed_checks(health: HealthChecked | None) -> set[tuple[str, ...]]:
+    """Identify each check and loop item that did not pass."""
+    if health is None:
+        return set()
+    if health.verdict == "unknown" and not health.checks:
+        return {("connection",)}
+    return {
+        (check.key, each.key, each.verdict)
+        for check in health.checks
+        for each in (check, *check.items)
+        if each.verdict != "healthy" and not check.ignored
+    }
+
+
+class RolloutOutcome(msgspec.Struct):
+    """What a run's events say about its rollout, however the run ended.
+
+    ``unproven`` holds the targets that it ``changed``, but that passed no wave. One that fails only
+    the checks which it failed before counts as neither: the rollout did not break it.
+    """
+
+    changed: set[str] = set()
+    unproven: set[str] = set()
+    queued: set[str] = set()
+    called: set[str] = set()
+    failed_but_healthy: set[str] = set()
+    failed: set[str] = set()
+    halt: RolloutChanged | None = None
+    _in_waves: bool = False
+    _before: dict[str, HealthChecked] = {}
+    _latest: dict[str, HealthChecked] = {}
+
+    @property
+    def is_cut_short(self) -> bool:
+        """Whether it halted, or ended before a target that it called was judged for good."""
+        return self.halt is not None or bool((self.unproven & self.called) - self.failed)
+
+    def update(self, event: Event) -> None:
+        match event:
+            case RunStarted() if event.rollout is not None:
+                self._in_waves = True
+                for wave in event.rollout.waves:
+                    if wave.kind == "resumed":
+                        self.unproven.update(set(wave.targets) - set(wave.passed))
+                        self.changed.update(wave.targets)
+            case RolloutPlanned():
+                self.queued.update(name for wave in event.waves for name in wave.targets)
+            case HealthChecked(phase="before") if event.target not in self.unproven:
+                self._before[event.target] = event
+            case HealthChecked():
+                self._latest[event.target] = event
+            case TaskStarted(phase="apply") if self._in_waves:
+                for names in (self.called, self.changed, self.unproven):
+                    names.add(event.target)
+            case TargetJudged() if event.judgement != "proving" and event.target in self.changed:
+                self._judge(event)
+            case WaveChanged(state="running"):
+                self.called.update(event.targets)
+            case WaveChanged(state="passed"):
+                self.unproven.difference_update(event.targets)
+            case RolloutChanged(state="halted"):
+                self.halt = event
+            case _:
+                pass
+
+    def _judge(self, event: TargetJudged) -> None:
+        target = event.target
+        faults = failed_checks(self._latest.get(target))
+        if faults and faults <= failed_checks(self._before.get(target)):
+            self.unproven.discard(target)
+            self.changed.discard(target)
+        elif event.judgement != "inconclusive":
+            self.unproven.add(target)
+            self.failed.add(target)
+            if not faults:
+                self.failed_but_healthy.add(target)
+
+
+def follow_rollout(events: Iterable[Event], unproven: Iterable[str] = ()) -> RolloutOutcome:
+    """Return the outcome of a run, given the targets that were ``unproven`` before it."""
+    outcome = RolloutOutcome(set(unproven))
+    for event in events:
+        outcome.update(event)
+    return outcome
+
+
+class PastApply(msgspec.Struct, frozen=True):
+    """An apply of the playbook. ``status`` is empty if it was killed."""
+
+    started: RunStarted
+    status: str
+    has_tags: bool
+    events: Iterable[Event]
+
+
+def targets_to_resume(applies: Iterable[PastApply], targets: Collection[str]) -> set[str]:
+    """Return the ``targets`` that a stopped rollout broke, or left in their soak.
+
+    ``applies`` are the newest first. A later apply to such a target takes over. So does one that
+    has gone on without it, to all the targets that were left waiting.
+    """
+    undecided, resumed, reached = set(targets), set[str](), set[str]()
+    for past in applies:
+        in_waves = past.started.rollout is not None
+        is_read = in_waves and (past.status != "ok" or past.has_tags)
+        outcome = follow_rollout(past.events if is_read else ())
+        covered = outcome.called if in_waves and past.has_tags else past.started.targets
+        waiting = outcome.queued - outcome.changed
+        if not outcome.is_cut_short and past.status not in ("", "cancelled"):
+            reached.update(covered)
+        elif not (waiting and waiting <= reached):
+            resumed |= (outcome.unproven - outcome.failed_but_healthy) & undecided
+        undecided.difference_update(covered)
+        if not undecided:
+            break
+    return resumed

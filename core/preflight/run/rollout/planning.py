@@ -1,0 +1,120 @@
+"""Divide a run's targets into waves, before any of them is checked."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+import msgspec
+
+from preflight.errors import ConfigError, Problem
+from preflight.events import PlannedWave, RolloutPlan
+from preflight.project.inventory.loader import Project, select
+from preflight.project.rollout import (
+    REST,
+    RolloutOptions,
+    amount,
+    parse_max_failed,
+    parse_soak,
+    parse_waves,
+)
+from preflight.system.listing import first_few
+
+_MAX_NAMES = 8
+
+
+def plan_waves(
+    options: RolloutOptions,
+    project: Project,
+    targets: Sequence[str],
+    unproven: Collection[str],
+    passed: Collection[str] = (),
+) -> RolloutPlan | None:
+    """Return the rollout, or ``None`` if no option asks for one. Raises :class:`ConfigError`.
+
+    The ``unproven`` targets of an earlier run form a wave of their own, before the others, together
+    with those that have ``passed`` a wave of it. If the first entry has no target, it stands for
+    one target, so that someone always goes first.
+    """
+    if options == RolloutOptions():
+        return None
+    try:
+        entries = parse_waves(REST if options.waves is None else options.waves)
+        soak_s = parse_soak(options.soak or 0)
+        max_failed = parse_max_failed(options.max_failed or 0, len(targets))
+    except ValueError as exc:
+        raise ConfigError(f"rollout: {exc}") from exc
+    changed = {*unproven, *passed}
+    left = dict.fromkeys(name for name in targets if name not in changed)
+    groups: dict[str, list[str]] = {}
+    for entry in entries:
+        if entry != REST and amount(entry, 0) is None:
+            groups[entry] = [name for name in _members(project, entry) if name in left]
+            for name in groups[entry]:
+                del left[name]
+    resumed = [name for name in targets if name in changed]
+    watched = [name for name in resumed if name not in unproven]
+    first = PlannedWave(name="resumed", kind="resumed", targets=resumed, passed=watched)
+    waves = [first] if resumed else []
+    free = list(left)
+
+    def add(entry: str) -> None:
+        size = amount(entry, len(targets))
+        if entry in groups:
+            wave = PlannedWave(name=entry, kind="group", targets=groups[entry])
+        elif size is None:
+            wave = PlannedWave(name=entry, kind="rest", targets=free.copy())
+        else:
+            size = max(1, size)
+            wave = PlannedWave(name=entry, kind="size", size=size, targets=free[:size])
+        if wave.kind != "group":
+            del free[: len(wave.targets)]
+        if wave.targets or wave.size:  # a size can take its targets from a later group
+            waves.append(wave)
+
+    for position, entry in enumerate(entries):
+        planned = len(waves)
+        add(entry)
+        if position == 0 and len(waves) == planned:
+            waves.append(PlannedWave(name=entry, kind="size", size=1, targets=free[:1]))
+            del free[:1]
+    while free:
+        add(REST if entries[-1] in groups else entries[-1])
+    while waves and not waves[-1].targets:
+        waves.pop()
+    return RolloutPlan(waves=waves, soak_ms=round(soak_s * 1000), max_failed=max_failed)
+
+
+def is_all_at_once(plan: RolloutPlan) -> bool:
+    """Return whether the plan is one wave of all targets, without a soak."""
+    return [wave.kind for wave in plan.waves] == ["rest"] and not plan.soak_ms
+
+
+def rollout_warnings(plan: RolloutPlan, *, has_health: bool, is_retry: bool) -> list[str]:
+    """Return what makes a rollout go otherwise than its options suggest."""
+    warnings: list[str] = []
+    for wave in plan.waves:
+        if wave.kind == "resumed" and not is_retry:
+            names = first_few(wave.targets, _MAX_NAMES)
+            warnings.append(
+                f"{names}: changed by a rollout that did not finish, so this one begins there"
+            )
+        elif wave.passed:
+            names = first_few(wave.passed, _MAX_NAMES)
+            warnings.append(f"{names}: passed earlier, so only apply gives them a fix or a revert")
+        elif wave.kind == "size" and amount(wave.name, 0) is None:
+            warnings.append(f"the wave {wave.name!r} has no target: one other target goes first")
+    if not has_health and (plan.soak_ms or len(plan.waves) > 1):
+        warnings.append(
+            "without health checks, a wave passes if its tasks succeed: "
+            "add 'health' to check the targets after each wave"
+        )
+    return warnings
+
+
+def _members(project: Project, name: str) -> list[str]:
+    try:
+        return [host.name for host in select(project, [name], allow_empty=True)]
+    except ConfigError as exc:
+        raise ConfigError(
+            [Problem(f"wave {name!r}: {problem.message}") for problem in exc.problems]
+        ) from exc

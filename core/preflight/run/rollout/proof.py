@@ -1,0 +1,132 @@
+"""Rule 2: each change goes to one target first.
+
+A change consists of *parts*: the task itself, and the task with each of its values, loop items and
+diffs, and with each health check of the target. The first target that makes a part *tries* it, and
+proves it by passing its soak. Nobody else gets the part meanwhile. A value that only one target
+has, such as its name, therefore delays no other.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from typing import TypeAlias
+
+from preflight.run.rollout.gate import TaskChange
+from preflight.run.rollout.members import Member, Members, State
+
+Part: TypeAlias = tuple[str, str]  # a task's key, and a digest or _ITSELF
+_Version: TypeAlias = tuple[str, frozenset[str], str]  # a task's key, its values and a loop item
+_ITSELF = ""
+
+
+class Proof:
+    """Knows who has tried what. Unless it ``is_required``, every change counts as proved."""
+
+    def __init__(self, members: Members, *, is_required: bool) -> None:
+        self._members = members
+        self._is_required = is_required
+        self._first: dict[Part, Member] = {}
+        self._tried: defaultdict[Member, set[Part]] = defaultdict(set)
+        self._awaited: dict[Member, set[Part]] = {}
+        self._proved: set[Part] = set()
+        # Predicted for a target that then did not make them. If they still kept targets apart, a
+        # handler that is never triggered would put each target into a round of its own.
+        self._unlikely: set[Part] = set()
+        self._users: defaultdict[str, set[Member]] = defaultdict(set)  # by digest
+
+    def note(self, member: Member, changes: Iterable[TaskChange]) -> None:
+        """Note the values of changes that a target has or needs."""
+        for _, digest in _parts(member, changes):
+            self._users[digest].add(member)
+
+    def next_round(self, candidates: Sequence[Member]) -> list[Member]:
+        """Return the candidates that may run together: one for each unproved part."""
+        chosen: list[Member] = []
+        taken: set[Part] = set()
+        for member in candidates:
+            predicted = _parts(member, member.findings.needs) - self._unlikely
+            parts = self._unproved(self._awaited.get(member, predicted))
+            if taken.isdisjoint(parts) and self._is_free(parts, member):
+                chosen.append(member)
+                taken |= parts
+        return chosen
+
+    def claim(self, member: Member, change: TaskChange) -> bool:
+        """Note that a target makes a change, or return False if another one is trying it."""
+        self.note(member, [change])
+        parts = self._unproved(_parts(member, [change]))
+        if not self._is_free(parts, member):
+            self._awaited[member] = parts
+            return False
+        self._first |= dict.fromkeys(parts, member)
+        self._tried[member] |= parts
+        self._unlikely -= parts
+        return True
+
+    def passed(self, member: Member) -> None:
+        self._proved |= self._tried[member]
+        self._unlikely |= _parts(member, member.findings.needs) - self._first.keys()
+
+    def release_failed(self) -> None:
+        """Let other targets try what the failed ones have not proved."""
+        self._first = {
+            part: first for part, first in self._first.items() if first.state is not State.FAILED
+        }
+
+    def was_first(self, member: Member) -> bool:
+        """Return whether a target was the first to try more than values of its own."""
+        digests = {digest for _, digest in self._tried[member]}
+        return _ITSELF in digests or bool(self._shared(digests))
+
+    def suspects(self) -> dict[str, set[Member]]:
+        """Return the tasks with a needed change that only unhealthy targets have, and those."""
+        suspects: defaultdict[str, set[Member]] = defaultdict(set)
+        if not self._is_required or not any(member.is_unhealthy for member in self._members):
+            return {}
+        holders: defaultdict[_Version | str, list[Member]] = defaultdict(list)
+        for member in self._members:
+            got = member.findings.needs if member.state is State.PASSED else []
+            changes = [*member.findings.has, *got]
+            versions = [each for change in changes for each in self._versions(change)]
+            for key in (*versions, *member.findings.done):
+                holders[key].append(member)
+        needs = {
+            (version, member.check_keys, change.only_deletes)
+            for member in self._members.having(State.QUEUED)
+            for change in member.findings.needs
+            for version in self._versions(change)
+        }
+        for version, checks, only_deletes in needs:
+            task = version[0]
+            having = holders[version] + holders[task]
+            healthy = [each for each in having if not each.is_unwell or each.state is State.PASSED]
+            passed = {key for each in healthy for key in each.check_keys | each.findings.checks}
+            for holder in having:
+                is_cleared = healthy and holder.check_keys & checks <= passed
+                # A dead program writes no cache, so its absence does not show an earlier rollout.
+                is_chance = only_deletes and holder.findings.needs
+                if holder.is_unhealthy and not is_cleared and not is_chance:
+                    suspects[task].add(holder)
+        return suspects
+
+    def _versions(self, change: TaskChange) -> list[_Version]:
+        values = self._shared(change.values)
+        return [(change.task, values, item) for item in self._shared(change.items) or [_ITSELF]]
+
+    def _shared(self, digests: Iterable[str]) -> frozenset[str]:
+        return frozenset(digest for digest in digests if len(self._users[digest]) > 1)
+
+    def _unproved(self, parts: set[Part]) -> set[Part]:
+        return parts - self._proved if self._is_required else set()
+
+    def _is_free(self, parts: set[Part], member: Member) -> bool:
+        return all(self._first.get(part, member) is member for part in parts)
+
+
+def _parts(member: Member, changes: Iterable[TaskChange]) -> set[Part]:
+    return {
+        (each.task, digest)
+        for each in changes
+        for digest in (_ITSELF, *each.values, *each.items, *each.diffs, *member.findings.checks)
+    }

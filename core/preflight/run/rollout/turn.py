@@ -1,0 +1,115 @@
+"""One target's side of a rollout.
+
+The first check predicts the target's changes, so that it can wait for their proof untouched. But a
+condition may read a command's output, and a plugin may find new content. So each task asks again
+between its check and its apply, and only what it asks for then counts as tried.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+
+from msgspec.structs import replace
+
+from preflight.errors import PreflightError, Reason
+from preflight.events import HealthChecked
+from preflight.interfaces.module import ItemResult
+from preflight.plan.planner import TargetPlan
+from preflight.run.context import TargetContext
+from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.run.rollout.changes import hash_sources, identify
+from preflight.run.rollout.gate import Findings, Gate, Sources, Stage, TaskChange
+from preflight.run.scheduling.barriers import BarrierGroup
+from preflight.run.scheduling.limiter import Slot
+from preflight.run.task.task_run import resolve_task
+
+_UNFORESEEN = "another diff than in the first check"
+
+
+class Turn:
+    """The steps of one target, in the order in which it takes them."""
+
+    def __init__(self, plan: TargetPlan, gate: Gate, slot: Slot, barriers: BarrierGroup) -> None:
+        self._plan = plan
+        self._name = plan.host.name
+        self._gate = gate
+        self._slot = slot
+        self._barriers = barriers
+        self._needs: dict[str, TaskChange] = {}
+        self._has: dict[str, TaskChange] = {}
+        self._asking = asyncio.Lock()  # background tasks share the target's slot
+
+    async def admit(self, stage: Stage) -> bool:
+        return await self._gate.admit(self._name, stage)
+
+    async def note_check(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
+        """The ``on_checked`` of the first check."""
+        if needed := [each for each in results if each.needs_change]:
+            self._needs[inputs.spec.key] = identify(inputs, self._plan, needed)
+        if in_place := [each for each in results if not (each.needs_change or each.cannot_tell)]:
+            self._has[inputs.spec.key] = identify(inputs, self._plan, in_place)
+        return False
+
+    async def may_finish(self) -> bool:
+        """Report that the target is up to date, and return whether it needs no turn."""
+        findings = replace(self._findings(), is_up_to_date=True)
+        # Tags may leave out what broke a resumed target, so that this run cannot repair it.
+        return await self._gate.report(self._name, findings) or bool(self._plan.skipped_by_tag)
+
+    async def queue(
+        self, context: TargetContext, statuses: Mapping[str, str], health: HealthChecked | None
+    ) -> None:
+        """Report what the target needs, given the ``statuses`` of the first check."""
+        plan = self._plan
+        for spec in plan.tasks:
+            if context.review is not None and context.approval(spec.key) is None:
+                self._needs.pop(spec.key, None)
+            elif statuses.get(spec.key) == "ignored" and not spec.read_only:  # not checked yet
+                self._needs.setdefault(spec.key, identify(resolve_task(context, spec), plan, ()))
+        checks = {check.key for check in health.checks} if health else set[str]()
+        for spec in plan.health:
+            if spec.key in checks:
+                checks |= identify(resolve_task(context, spec), plan, ()).values
+        await self._gate.report(self._name, replace(self._findings(), checks=frozenset(checks)))
+
+    async def wait(self) -> bool:
+        """Wait without a slot until the target is called. Return False if the rollout is over."""
+        self._slot.release()
+        if not await self.admit("turn"):
+            return False
+        await self._slot.reacquire()
+        return await self.admit("connect")
+
+    async def begin(self, context: TargetContext) -> bool:
+        sources: Sources = {}
+        for spec in self._plan.tasks:
+            if spec.key in self._needs or spec.key in self._has:
+                sources |= await hash_sources(resolve_task(context, spec))
+        return await self._gate.begin(self._name, sources)
+
+    async def ask(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
+        """The ``on_checked`` of the real pass. Raises if the change must not be made."""
+        needed = [each for each in results if each.needs_change]
+        if not needed:
+            return False
+        spec, change = inputs.spec, identify(inputs, self._plan, needed)
+        # This catches new content even if no two targets have the same diff.
+        foreseen = self._needs.get(spec.key) or self._has.get(spec.key)
+        if foreseen and not change.diffs <= foreseen.diffs:
+            change = replace(change, diffs=change.diffs | {_UNFORESEEN})
+        async with self._asking:
+            answer = await self._gate.ask(self._name, change, await hash_sources(inputs))
+            has_waited = answer == "wait"
+            while answer == "wait" and await self.wait():
+                answer = await self._gate.ask(self._name, change, await hash_sources(inputs))
+        if answer != "go":
+            raise PreflightError(Reason.HALTED, "not applied, because the rollout halted")
+        if has_waited and spec.throttle:
+            await self._barriers.take_turn(self._name, spec.key, spec.throttle)
+        return has_waited
+
+    def _findings(self) -> Findings:
+        earlier, left_out = self._plan.earlier_statuses, self._plan.left_out_by_retry
+        done = frozenset(key for key in left_out if earlier.get(key) in ("ok", "changed"))
+        return Findings(needs=[*self._needs.values()], has=[*self._has.values()], done=done)
