@@ -1,6 +1,7 @@
 name: Browser kiosks
 targets: browsers
 become: true
+rollout: {waves: [1, 25%, rest], soak: 2m}
 
 tasks:
   - {name: Kiosk desktop, uses: museum/desktop}

@@ -1,6 +1,7 @@
 name: Exhibits with their own app
 targets: exhibits
 become: true
+rollout: {waves: [1, 25%, rest], soak: 2m}
 
 tasks:
   - {name: Exhibit desktop, uses: museum/desktop}

@@ -1,6 +1,7 @@
 name: Film players
 targets: players
 become: true
+rollout: {waves: [1, 25%, rest], soak: 2m}
 
 tasks:
   - {name: Player desktop, uses: museum/desktop}

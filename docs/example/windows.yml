@@ -1,5 +1,6 @@
 name: Windows kiosks
 targets: windows
+rollout: {waves: [1, 25%, rest], soak: 2m}
 
 tasks:
   - name: Account

@@ -112,7 +112,7 @@ class Waves:
     def describe(self) -> str:
         """Return the plan, as far as it is known."""
         if self.plan is None or self.is_looking:
-            return f"looking at {pluralize(len(self.wave_of), 'target')}"
+            return f"checking {pluralize(len(self.wave_of), 'target')}"
         if (planned := self.planned) is None:
             return describe_plan(self.plan)
         count = sum(len(wave.targets) for wave in planned.waves)
@@ -126,8 +126,9 @@ class Waves:
         others = {
             "up to date": len(in_order) - unwell,
             "left as they are": len(planned.in_order) - len(in_order),
-            "up to date but not healthy": unwell,
+            "with no change but a failing health check": unwell,
             "offline": len(planned.offline),
+            "left out": len(self._left_out(planned)),
         }
         text += "".join(f", {number} {word}" for word, number in others.items() if number)
         return f"{text}; {_describe_rules(self.plan)}" if count else text
@@ -145,7 +146,7 @@ class Waves:
         """Return the title bar's text about a rollout in progress."""
         if not self.waves:
             return []
-        text = "first look" if self.is_looking else f"wave {self.current + 1}/{len(self.waves)}"
+        text = "first check" if self.is_looking else f"wave {self.current + 1}/{len(self.waves)}"
         words = {"paused": "PAUSED", "asking": "YOUR DECISION", "halted": "HALTING"}
         if word := words.get(self.status.state):
             return [(word, "changed"), (f" in {text}", "muted")]
@@ -196,7 +197,7 @@ class Waves:
         rows: list[tuple[str, Parts]] = []
         width = min(24, max(map(len, [*self.wave_of, *self.judgements]), default=0))
         if self.is_looking:
-            return self._section("First look", list(self.wave_of), width)
+            return self._section("First check", list(self.wave_of), width)
         by_wave: defaultdict[int, list[str]] = defaultdict(list)
         for target, index in self.wave_of.items():
             by_wave[index].append(target)
@@ -216,17 +217,18 @@ class Waves:
                 rows.append(("", [*heading, (state, style.get(state, "muted"))]))
             rows += [(target, self._target_line(target, width)) for target in members]
         if self.planned is not None:
-            offline, in_order = self.planned.offline, self.planned.in_order
-            listed = {*offline, *in_order}
-            others = [target for target in self.judgements if target not in listed]
             for title, names in (
-                ("Left out", others),
-                ("Offline", offline),
-                ("Up to date", in_order),
+                ("Left out", self._left_out(self.planned)),
+                ("Offline", self.planned.offline),
+                ("Up to date", self.planned.in_order),
             ):
                 outside = [target for target in names if target not in self.wave_of]
                 rows += self._section(title, outside, width)
         return rows
+
+    def _left_out(self, planned: RolloutPlanned) -> list[str]:
+        listed = {*planned.offline, *planned.in_order, *self.wave_of}
+        return [target for target in self.judgements if target not in listed]
 
     def _section(self, title: str, targets: Sequence[str], width: int) -> list[tuple[str, Parts]]:
         rows = [(target, self._target_line(target, width)) for target in targets]

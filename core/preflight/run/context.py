@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
 from typing import Protocol
@@ -12,7 +12,7 @@ import msgspec
 from preflight.control import RunControl
 from preflight.events import Event, Line, TaskOutput
 from preflight.events.bus import MoreOutput
-from preflight.interfaces.module import Module, Requirements
+from preflight.interfaces.module import ItemResult, Module, Requirements
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
 from preflight.plan.planner import TargetPlan
@@ -23,7 +23,7 @@ from preflight.project.templating.results import Result
 from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
-from preflight.run.inputs.task_inputs import ModuleInputs
+from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import UnfinishedWork
@@ -144,6 +144,8 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     on_picture: Callable[[bytes], None] | None = None
+    on_checked: Callable[[TaskInputs, Sequence[ItemResult]], Awaitable[bool]] | None = None
+    """Gets a task's checked items before any is applied. Returns whether it kept them waiting."""
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])
     """The registered results, by task key."""
 

@@ -279,13 +279,8 @@ class TextView:
         if event.target in self._unreachable and event.phase == "after":
             return
         label = {"before": "health before: ", "after": "health: ", "soak": "soak: "}[event.phase]
-        failed = [each for each in event.checks if each.verdict != "healthy" and not each.ignored]
-        if event.phase == "before" and failed and all(check.is_new for check in failed):
-            self._write_event(event, label, "a check fails: an old fault, or a new value")
-        elif event.verdict is None:
+        if event.verdict is None:
             self._write_event(event, label, "no health check passed or failed")
-        elif event.verdict == "healthy" and event.phase == "before":
-            self._write_event(event, label, "the checks pass with today's values")
         elif event.verdict == "healthy":
             self._write_event(event, label, ("healthy", "healthy"))
         else:
@@ -523,7 +518,9 @@ class TextView:
             self._write(self._join([(label, "failed"), "  ", *pieces]))
         if lines := self._waves.halt_lines():
             self._write(self._join([("halted", "failed"), "  ", lines[0]]))
-            if not event.targets.refused:  # a refusal has its own advice
+            if self._waves.status.needs_apply:
+                lines.append("to continue in waves, run apply again")
+            elif not event.targets.refused:  # a refusal has its own advice
                 lines.append(f"to continue in waves: preflight retry {event.run_id}")
             for line in lines[1:]:
                 self._write_detail(line)

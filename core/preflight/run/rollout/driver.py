@@ -126,7 +126,7 @@ class Rollout:
             self._turns[member.name].set()
         self._emit_wave(wave, "running", called)
         if len(called) < len(waiting):
-            summary = f"one target goes first with each new change in wave {self._wave}"
+            summary = f"{len(waiting) - len(called)} of this wave wait: each change goes to one first"
             self._emit(Diagnostic(level="info", summary=summary))
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):

@@ -43,7 +43,7 @@ def classify_failure(
     """
     if exc.reason is Reason.UNKNOWN_VALUE:
         return "ignored", exc
-    if exc.reason is Reason.NOT_AS_REVIEWED:
+    if exc.reason in (Reason.NOT_AS_REVIEWED, Reason.HALTED):
         return "failed", exc
     obstacle = exc.obstacle
     is_about_result = exc.reason is Reason.UNHEALTHY or (

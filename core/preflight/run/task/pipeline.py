@@ -14,6 +14,9 @@ Commands and the batches of a plugin's loop take no lock.
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+
 import msgspec
 from msgspec.structs import replace
 
@@ -44,6 +47,9 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     journal: TaskJournal
     scheduler: ItemScheduler
     reporter: ItemReporter
+    tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]]
+    """Returns whether the rollout kept the task waiting, which outdates its check."""
+    checks: list[ItemResult] = []
     to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
 
@@ -58,11 +64,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         self.reporter.end_phase()
 
         if self.to_apply:
-            to_apply = sorted(self.to_apply)
             await self.review.authorize(self.ctx)
+        has_waited = await self.tell_rollout(self.checks)
+        if to_apply := sorted(self.to_apply):
+            apply = partial(self._lock_and_apply, has_waited)
             await self.journal.begin_apply(to_apply)
             try:
-                await self.scheduler.apply(to_apply, self._lock_and_apply, self._applied)
+                await self.scheduler.apply(to_apply, apply, self._applied)
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
@@ -75,6 +83,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     def _checked(self, result: ItemResult) -> None:
         result = self.review.record_check(result)
+        if result.failure is None:
+            self.checks.append(result)
         # A provisional result may change with an earlier item, so the apply checks it again.
         may_change = result.provisional or (result.needs_change and result.failure is None)
         if may_change and not self.ctx.dry_run:
@@ -84,13 +94,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         else:
             self.reporter.checked(result)
 
-    async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
+    async def _lock_and_apply(self, has_waited: bool, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
         async with lock_resources(ctx.machine, checked.resources, ctx.note) as had_to_wait:
             may_reuse = not had_to_wait and self.review.may_reuse_check
             state = checked.reusable_state if may_reuse else None
             second_check = None
-            if checked.may_be_outdated or self.review.must_retest_guard:
+            if has_waited or checked.may_be_outdated or self.review.must_retest_guard:
                 result = await check_item(item, self.module, ctx)
                 second_check = result.check
                 if second_check is None or not second_check.needs_change:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import cast
@@ -27,6 +27,7 @@ from preflight.interfaces.module import (
     ApplyResult,
     Args,
     CheckResult,
+    ItemResult,
     Module,
     TaskContext,
     VerificationError,
@@ -115,6 +116,7 @@ class TaskRun:
         self.report.lost_commands.update(lost_commands)
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
+        self._timer: asyncio.TimerHandle | None = None
 
     async def limit_to_due_items(self) -> bool:
         """Limit a handler without a trigger to the items that are still due, if any can run."""
@@ -129,11 +131,9 @@ class TaskRun:
     async def run(self, *, is_triggered: bool = True) -> Status:
         """Run the task under its timeout and return its status. A handler needs a trigger."""
         self.report.restart_clock()
-        control, timeout = self._context.control, self._spec.timeout
-        timer: asyncio.TimerHandle | None = None
-        if timeout is not None:
-            loop = asyncio.get_running_loop()
-            timer = loop.call_later(timeout, control.cancel, self._path, "timeout")
+        control = self._context.control
+        if self._spec.timeout is not None:
+            self._start_timer(self._spec.timeout)
         try:
             async with (
                 using_shares(self._context.target),
@@ -154,8 +154,8 @@ class TaskRun:
         except PreflightError as exc:
             return self._failed(exc)
         finally:
-            if timer is not None:
-                timer.cancel()
+            if self._timer is not None:
+                self._timer.cancel()
 
     def prepare_check(self, cancel_scope: CancelScope) -> PreparedCheck | None:
         """Prepare the check for prefetching, or return ``None`` if the task will be skipped.
@@ -361,7 +361,24 @@ class TaskRun:
             journal=self._journal,
             scheduler=scheduler,
             reporter=reporter,
+            tell_rollout=self._tell_rollout,
         )
+
+    def _start_timer(self, seconds: float) -> None:
+        cancel = self._context.control.cancel
+        self._timer = asyncio.get_running_loop().call_later(seconds, cancel, self._path, "timeout")
+
+    async def _tell_rollout(self, checks: Sequence[ItemResult]) -> bool:
+        """A rollout may keep the task waiting for a soak, which its timeout does not count."""
+        if (on_checked := self._context.on_checked) is None:
+            return False
+        if self._timer is None:
+            return await on_checked(self._inputs, checks)
+        remaining_s = self._timer.when() - asyncio.get_running_loop().time()
+        self._timer.cancel()
+        has_waited = await on_checked(self._inputs, checks)
+        self._start_timer(remaining_s)
+        return has_waited
 
     def _become(self) -> Become | None:
         """Render ``become``, and register its password for masking."""

@@ -92,6 +92,10 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         )
     if end.exit_code == 0:
         return None
+    if results.waves.status.needs_apply:
+        if review:
+            return again("Next", "check", *_flag("--save", review_file or "review.json"))
+        return again("Next", "apply")
     is_only_health = bool(kinds) and kinds <= {Kind.UNHEALTHY, Kind.HEALTH_UNKNOWN}
     if is_only_health and is_complete and results.waves.plan is None and not results.change_count():
         return again(label, "health" if review else "apply")
@@ -166,10 +170,20 @@ def _arguments(invocation: Invocation, command: str) -> Iterator[str]:
         )
     if command != "health":
         yield from _flag("--state-file", from_cwd(request.state_file))
+    if command == "apply":
+        yield from _rollout_flags(request)
     yield from _flag("--cluster", without_credentials(request.cluster))
     for name, words in _SETTINGS.items():
         if name in request.settings:
             yield from [f"--{name.replace('_', '-')}", *words(request.settings[name])]
+
+
+def _rollout_flags(request: Request) -> Iterator[str]:
+    options = request.rollout
+    flags = {"--waves": options.waves, "--soak": options.soak, "--max-failed": options.max_failed}
+    for name, value in flags.items():
+        if value is not None:
+            yield from _flag(name, str(value))
 
 
 def _flag(name: str, value: str | Path | None) -> list[str]:

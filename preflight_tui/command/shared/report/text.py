@@ -164,6 +164,21 @@ def totals_text(results: Results, end: RunFinished) -> str:
         text += " Health checks pass" + ("." if is_all else f" on {len(results.healthy)}.")
     if end.status == "crashed":
         return f"An internal error ended the run. {text}"
+    if results.waves.is_halted:
+        return f"Halted. {text}"
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
         return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}. {text}"
-    return text
+    return _rollout_ending(results) + text
+
+
+def _rollout_ending(results: Results) -> str:
+    """Say that a rollout has reached its end, if not all of its machines are well."""
+    if results.waves.plan is None:
+        return ""
+    outcomes = results.outcomes()
+    troubles: list[str] = []
+    if count := len(outcomes.get("failed", ())):
+        troubles.append(f"{count} failed")
+    if count := len(outcomes.get("unhealthy", ())):
+        troubles.append(f"{count} {'is' if count == 1 else 'are'} unhealthy")
+    return f"Done, but {' and '.join(troubles)}. " if troubles else ""
