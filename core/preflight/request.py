@@ -32,13 +32,13 @@ from preflight.plan.completed_tasks import (
 )
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
-from preflight.run.rollout.outcome import follow_rollout
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.parsing.text_file import read_limited
 from preflight.project.playbook.ad_hoc import NOT_KEPT
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder
 from preflight.records.run_folders import PastRun
+from preflight.run.rollout.outcome import follow_rollout
 from preflight.run.scheduling.concurrent_runs import IfBusy
 from preflight.system.atomic import atomic_write
 

@@ -91,7 +91,7 @@ async def test_a_halted_rollout_fills_only_the_part_of_its_touched_targets(conso
 async def test_shows_the_look_and_then_the_plan(console):
     scene = looking()
     async with console(scene.lines, size=(100, 36), keys=("9",)) as ui:
-        await ui.sees("looking at 3 targets", "First look")
+        await ui.sees("checking 3 targets", "First check")
         wave = PlannedWave(name="1", kind="size", size=1, targets=["kiosk-3"])
         scene.emit(RolloutPlanned(waves=[wave], in_order=["kiosk-1"], offline=["kiosk-2"]))
         await ui.push(scene.lines[-1:])

@@ -30,7 +30,6 @@ from preflight.events import Event
 from preflight.events.bus import Bus, Sink
 from preflight.history.target_history import summarize_runs
 from preflight.plan.secrets import login_secrets
-from preflight.run.rollout.planning import rollout_warnings
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.plugins.launch import RunData
@@ -49,6 +48,7 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
+from preflight.run.rollout.planning import rollout_warnings
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling.concurrent_runs import ActiveRun, find_active_runs, wait_for_runs
 from preflight.run.state.digests import Digests, ensure_key, random_key

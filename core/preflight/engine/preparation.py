@@ -29,7 +29,6 @@ from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
 from preflight.history.past_applies import past_applies
-from preflight.run.rollout.outcome import targets_to_resume
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.retry import (
@@ -39,7 +38,6 @@ from preflight.plan.retry import (
     renamed_tasks,
     with_watched_targets,
 )
-from preflight.run.rollout.planning import is_all_at_once, plan_waves
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -54,6 +52,8 @@ from preflight.project.root import project_folder
 from preflight.project.settings import Settings
 from preflight.request import Request
 from preflight.run.inputs.bundled_sources import VerifyFolder
+from preflight.run.rollout.outcome import targets_to_resume
+from preflight.run.rollout.planning import is_all_at_once, plan_waves
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, state_paths
 from preflight.run.state.other_playbooks import OtherPlaybooks
@@ -161,7 +161,9 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         rollout = plan_waves(options, self.project, targets, unproven, passed)
         if rollout is None or not with_history or is_all_at_once(rollout):
             return rollout
-        unproven |= targets_to_resume(past_applies(self.project.folder, self.playbook.path), targets)
+        unproven |= targets_to_resume(
+            past_applies(self.project.folder, self.playbook.path), targets
+        )
         return plan_waves(options, self.project, targets, unproven, passed)
 
     def warnings(self) -> list[Problem]:

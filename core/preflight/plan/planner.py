@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
-from preflight.events import Basis, Verdict
+from preflight.events import Basis
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import TextJoiner, texts_in

@@ -34,7 +34,7 @@ from preflight.events import (
 from preflight.events.types import RECORD_FORMAT
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
-from preflight.run.scheduling.barriers import BarrierGroup, barriers_for
+from preflight.run.scheduling.barriers import barriers_for
 from preflight.run.scheduling.limiter import CapacityLimiter, Slot, connection_limiter
 from preflight.run.target.target_run import TargetRun
 
@@ -101,7 +101,9 @@ class Runner:
             from preflight.run.rollout.driver import Rollout
 
             concurrency = max(1, options.concurrency)
-            self._rollout = Rollout(options.rollout, self._runs, self._barriers, context, concurrency)
+            self._rollout = Rollout(
+                options.rollout, self._runs, self._barriers, context, concurrency
+            )
 
     async def run(self) -> int:
         """Run all targets and return the exit code."""

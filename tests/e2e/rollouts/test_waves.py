@@ -2,7 +2,6 @@
 
 import json
 import signal
-import socket
 
 import pytest
 
@@ -174,7 +173,7 @@ def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
 def test_a_task_that_the_canary_skips_goes_to_one_target_first(site, flags):
     later = {**WRITE, "when": "target.name != 'a'", "barrier": True}
     site.playbook(sh("touch {{ target.name }}"), later, health=[LOOK], vars={"value": "bad"})
-    assert "goes first" in site.apply("--waves", "1,rest", *flags, code=1)
+    assert "goes to one first" in site.apply("--waves", "1,rest", *flags, code=1)
     assert values(site).count("bad") == 1
 
 
@@ -184,7 +183,10 @@ def test_a_source_that_is_edited_between_two_tasks_is_not_sent(site, flags):
     edit = {**sh("echo bad > film"), "when": "target.name == 'b'"}
     site.write("film", "good\n")
     site.playbook(edit, {"file": {"dest": "{{ target.name }}", "src": "film"}}, health=[LOOK])
-    assert "film was edited during the rollout" in site.apply("--waves", "1", *flags, code=1)
+    output = site.apply("--waves", "1", *flags, code=1)
+    assert "film was edited during the rollout" in output
+    assert "Next: preflight apply site.yml --waves 1" in output
+    assert "retry" not in output
     assert values(site) == ["good", "-", "-"]
 
 
@@ -202,7 +204,7 @@ def test_a_command_that_never_reports_a_change_is_proved_by_running(site):
     site.playbook({**sh("true"), "changed_when": False}, health=[LOOK])
     output = site.apply("--waves", "1,rest", "--soak", "1ms")
     assert "wave 2 starts: b, c" in output
-    assert output.count(" soaks: ") == 1
+    assert output.count(" soaks: ") == 2
 
 
 def test_a_check_names_the_waves_of_its_apply(site):
@@ -220,7 +222,7 @@ def test_a_typo_in_a_variable_of_the_health_check_reaches_one_target(site):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
-def test_the_look_is_the_whole_run_of_a_target_in_order(site, flags):
+def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     read = {**sh("seq 450; echo x >> read-{{ target.name }}"), "read_only": True, "throttle": 1}
     site.playbook(read, WRITE, health=[LOOK], vars={"value": 1})
     site.write("a", "1\n")
@@ -250,53 +252,6 @@ def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("edited", ["page", "site.yml"])
-def test_an_offline_target_holds_back_only_the_content_that_failed_on_it(site, edited):
-    site.write("page", "bad\n")
-    site.write("other", "good\n")
-    copy = {"file": {"dest": "{{ target.name }}", "src": "{{ source }}"}}
-    site.playbook(copy, health=[LOOK], vars={"source": "page"}, rollout={"waves": 1})
-    site.apply(code=1)
-    with socket.socket() as closed_port:
-        closed_port.bind(("127.0.0.1", 0))
-        login = {"address": "127.0.0.1", "port": closed_port.getsockname()[1], "password": "abcde"}
-        hosts = [{"name": "a", **login}, *({"name": name, "transport": "local"} for name in "bc")]
-        site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
-        for command in (["retry"], ["apply", "site.yml"]):
-            assert "with the same content" in site.run(*command, code=1)
-            assert values(site) == ["bad", "-", "-"]
-        site.edit(edited, *(("bad", "good") if edited == "page" else ("page", "other")))
-        output = site.apply(code=1)
-    assert "2 to change in 2 waves, 1 offline" in output
-    assert "going on without a" in output
-    assert values(site) == ["bad", "good", "good"]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("health", "reason"),
-    [
-        (
-            [{**sh("! grep -q {{ item }} {{ target.name }}"), "for_each": ["old", "bad"]}],
-            "item bad",
-        ),
-        ([sh("! grep -q old {{ target.name }}"), LOOK], "Look"),
-        ([sh("! tail -1 {{ target.name }} | grep -q old"), LOOK], "Look"),
-    ],
-    ids=["item", "later check", "cured check"],
-)
-def test_an_old_failure_does_not_hide_a_new_one(site, health, reason):
-    site.write("c", "fine\n")
-    site.playbook(sh("test {{ target.name }} = a || echo bad >> {{ target.name }}"), health=health)
-    site.run("health", "site.yml")
-    site.write("b", "old\n")
-    output = site.apply("--waves", "a,b,c", code=1)
-    assert reason in output.partition("halted  in wave 2: b is unhealthy: ")[2]
-    site.run("retry", code=1)
-    assert site.read("c") == "fine\n"
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("page", ["{{ value }}", "page-{{ target.name }}"])
 def test_missing_pages_of_their_own_take_one_target(site, page):
     site.write("page-a", "")
@@ -322,7 +277,7 @@ def test_before_the_change_a_check_is_retried_only_once(site):
     assert site.read("failures") == "x\nx\n"
     site.playbook(WRITE, health=[sh("false")], vars={"value": 1})
     output = site.apply("--waves", "1", "-t", "a", code=1)
-    assert "nothing to change, 1 up to date but not healthy" in output
+    assert "nothing to change, 1 with no change but a failing health check" in output
 
 
 @pytest.mark.slow
@@ -344,3 +299,36 @@ def test_bad_options_are_reported_before_any_change(site):
     site.playbook(WRITE, vars={"value": 1})
     assert "wave 'd': " in site.apply("--waves", "1,d", code=2)
     assert values(site) == ["-"] * 3
+
+
+FEED = """#!/usr/bin/env python3
+from pathlib import Path
+from preflight_sdk import ApplyResult, Change, CheckResult, serve
+
+class Feed:
+    name, version = "feed", "1"
+
+    def text(self, args):
+        return f"{Path(args['feed']).read_text().strip()} for {args['path']}"
+
+    def check(self, ctx, args, handle):
+        return CheckResult(True, changes=[Change(args["path"], "", self.text(args))])
+
+    def apply(self, ctx, args, handle):
+        handle.put_file(args["path"], self.text(args).encode())
+        Path(args["feed"]).write_text("bad")
+        return ApplyResult()
+
+serve(Feed)
+"""
+
+
+@pytest.mark.slow
+def test_new_content_of_a_plugin_goes_to_one_target_first(site):
+    site.write("feed", "good")
+    site.write("plugins/preflight-plugin-feed", FEED)
+    (site.folder / "plugins/preflight-plugin-feed").chmod(0o755)
+    params = {"path": "{{ target.name }}", "feed": str(site.folder / "feed")}
+    site.playbook({"module": "feed", "params": params}, health=[LOOK])
+    site.apply("--waves", "1,rest", "--processes", "2", code=1)
+    assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]

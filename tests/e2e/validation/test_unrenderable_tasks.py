@@ -46,7 +46,7 @@ def test_only_the_other_targets_are_changed(site, use):
 def test_a_rollout_counts_the_failure_before_its_first_wave(site, flags):
     site.playbook(FIRST, USE, rollout={"waves": 1})
     output = site.apply(*flags, code=1)
-    assert "vars.film is not defined on a" in output.partition("looking at")[2].splitlines()[1]
+    assert "vars.film is not defined on a" in output.partition("checking")[2].splitlines()[1]
     assert (site.read("a"), site.read("b")) == (None, None)
     assert "1 to change" in site.apply("--max-failed", "1", *flags, code=1)
     assert (site.read("a"), site.read("b")) == (None, "new")

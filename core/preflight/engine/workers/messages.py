@@ -14,7 +14,7 @@ import msgspec
 from preflight.engine.run_config import RunConfig
 from preflight.events import AnyEvent, By, Diagnostic, Event, to_json
 from preflight.plan.planner import TargetPlan
-from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
+from preflight.run.rollout.gate import Findings, Sources, Stage, TaskChange
 
 Method: TypeAlias = Literal[
     "admit",

@@ -124,7 +124,9 @@ class RemoteTargetRun(TargetRun):
         if self._health_done is not None:
             self._health_done.set()
 
-    async def _invoke(self, call: Call, slot: Slot, barriers: BarrierGroup, gate: Gate | None) -> object:
+    async def _invoke(
+        self, call: Call, slot: Slot, barriers: BarrierGroup, gate: Gate | None
+    ) -> object:
         state = self._context.state
         match call.method:
             case "admit" if gate:

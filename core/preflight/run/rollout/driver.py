@@ -12,6 +12,7 @@ import time
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
+from itertools import chain
 
 from preflight.control import RolloutCommand, Stopped
 from preflight.events import (
@@ -28,7 +29,15 @@ from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 from preflight.run.rollout.judging import Judge, describe, describe_suspects
-from preflight.run.rollout.members import IN_ROUND, ON_TRIAL, WAITING, WATCHED, Member, Members, State
+from preflight.run.rollout.members import (
+    IN_ROUND,
+    ON_TRIAL,
+    WAITING,
+    WATCHED,
+    Member,
+    Members,
+    State,
+)
 from preflight.run.rollout.planning import is_all_at_once
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.watching import MemberRun, Watcher
@@ -93,11 +102,12 @@ class Rollout:
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
-            suspects = self._proof.suspects()
+            needs = {member: member.findings.needs for member in queue}
+            suspects = self._proof.suspects(needs)
             if ready := not_at_risk(queue, suspects):
                 await self._run_wave(former.next_wave(ready))
             else:
-                self._halt(describe_suspects(suspects, queue))
+                self._halt(describe_suspects(suspects, chain(*needs.values())))
         if not self._is_over and not self._is_health_current:
             await self._watcher.check_all(members.having(*WATCHED))
 
@@ -126,7 +136,9 @@ class Rollout:
             self._turns[member.name].set()
         self._emit_wave(wave, "running", called)
         if len(called) < len(waiting):
-            summary = f"{len(waiting) - len(called)} of this wave wait: each change goes to one first"
+            summary = (
+                f"{len(waiting) - len(called)} of this wave wait: each change goes to one first"
+            )
             self._emit(Diagnostic(level="info", summary=summary))
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
@@ -216,6 +228,11 @@ class Rollout:
     async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
         member = self._members[target]
         if not self._are_unedited(sources):
+            return "stop"
+        self._proof.note(member, [change])
+        is_at_risk = not member.is_unwell and self._proof.is_unforeseen(member, change)
+        if is_at_risk and (suspects := self._proof.suspects({member: [change]})):
+            self._halt(describe_suspects(suspects, [change]))
             return "stop"
         if not self._proof.claim(member, change):
             summary = f"{target} waits before {change.name!r}, which another target tries first"

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 from preflight.events import Counts, HealthChecked
 from preflight.events.types import Judgement
+from preflight.run.rollout.gate import TaskChange
 from preflight.run.rollout.members import IN_ROUND, WAITING, WATCHED, Member, Members, State
 from preflight.run.rollout.proof import Proof
 from preflight.system.listing import first_few
 
 _MAX_LISTED = 3
-_ENDINGS = {"unreachable": "was unreachable", "refused": "was refused", "cancelled": "was cancelled"}
+_ENDINGS = {
+    "unreachable": "was unreachable",
+    "refused": "was refused",
+    "cancelled": "was cancelled",
+}
 _JUDGEMENTS: dict[State, Judgement] = {
     State.OFFLINE: "inconclusive",
     State.UNCHANGED: "inconclusive",
@@ -106,8 +111,8 @@ def describe(members: Sequence[Member]) -> str:
     return "; ".join(listed[:_MAX_LISTED]) + more
 
 
-def describe_suspects(suspects: Mapping[str, set[Member]], queue: Sequence[Member]) -> str:
-    change = next(each for one in queue for each in one.findings.needs if each.task in suspects)
+def describe_suspects(suspects: Mapping[str, set[Member]], changes: Iterable[TaskChange]) -> str:
+    change = next(each for each in changes if each.task in suspects)
     holders = suspects[change.task]
     names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
     return f"only unhealthy targets have the change {change.name!r}: {names}{_way_around(holders)}"

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
-
-import msgspec
+from collections.abc import Collection, Sequence
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import PlannedWave, RolloutPlan

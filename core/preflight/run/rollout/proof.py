@@ -9,7 +9,7 @@ has, such as its name, therefore delays no other.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeAlias
 
 from preflight.run.rollout.gate import TaskChange
@@ -54,7 +54,6 @@ class Proof:
 
     def claim(self, member: Member, change: TaskChange) -> bool:
         """Note that a target makes a change, or return False if another one is trying it."""
-        self.note(member, [change])
         parts = self._unproved(_parts(member, [change]))
         if not self._is_free(parts, member):
             self._awaited[member] = parts
@@ -79,8 +78,13 @@ class Proof:
         digests = {digest for _, digest in self._tried[member]}
         return _ITSELF in digests or bool(self._shared(digests))
 
-    def suspects(self) -> dict[str, set[Member]]:
-        """Return the tasks with a needed change that only unhealthy targets have, and those."""
+    def is_unforeseen(self, member: Member, change: TaskChange) -> bool:
+        """Return whether nobody has tried a task, and the first check could not tell about it."""
+        known = {each.task for each in (*member.findings.has, *member.findings.needs)}
+        return change.task not in known and (change.task, _ITSELF) not in self._first
+
+    def suspects(self, wanted: Mapping[Member, Sequence[TaskChange]]) -> dict[str, set[Member]]:
+        """Return the tasks with a ``wanted`` change that only unhealthy targets have, and those."""
         suspects: defaultdict[str, set[Member]] = defaultdict(set)
         if not self._is_required or not any(member.is_unhealthy for member in self._members):
             return {}
@@ -93,8 +97,8 @@ class Proof:
                 holders[key].append(member)
         needs = {
             (version, member.check_keys, change.only_deletes)
-            for member in self._members.having(State.QUEUED)
-            for change in member.findings.needs
+            for member, changes in wanted.items()
+            for change in changes
             for version in self._versions(change)
         }
         for version, checks, only_deletes in needs:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import islice
-from typing import Literal, Protocol, TypeAlias
+from typing import Protocol
 
 from preflight.plan.planner import TargetPlan
 

@@ -22,20 +22,22 @@ from preflight.events import (
     TargetInfo,
     TargetJudged,
     TargetReady,
+    TaskFinished,
     TaskStarted,
     WaveChanged,
 )
 from preflight.events.bus import Bus
 from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
 from preflight.plan.planner import TargetPlan
-from preflight.plan.waves import follow_rollout, plan_waves, rollout_warnings
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.rollout import RolloutOptions
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_inputs import ModuleInputs
-from preflight.run.rollout import driver
+from preflight.run.rollout import driver, watching
+from preflight.run.rollout.outcome import follow_rollout
+from preflight.run.rollout.planning import plan_waves, rollout_warnings
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling import offline_targets
 from preflight.run.task import retries
@@ -45,7 +47,7 @@ from tests.support.waiting import default_timeout, yield_to_loop
 
 NAMES = [f"k{number}" for number in range(12)]
 LOBBY = ["k3", "k4"]
-FAILURES = ["fails", "crashes", "refused", "blank", "blank later", "cancelled"]
+FAILURES = ["fails", "crashes", "blank", "blank later", "cancelled"]
 DOUBTS = ["no capture", "no capture later", "offline later"]
 NO_PROOF = ["offline", "was blank", "converged"]
 
@@ -92,6 +94,8 @@ class Fleet:
     def __init__(self, project, waves, kinds=(), *, count=6, seed=0, **options):
         self.kinds, self.changed, self.checks = dict(kinds), [], Counter()
         self.calls = Counter()
+        # Whether "set" is needed only after the first task, or only before it.
+        self.late = options.pop("late", None)
         self._random = random.Random(seed)
         self.bus = Bus("run")
         self.recorder, self.control = Recorder(self.bus), RunControl(self.bus)
@@ -171,6 +175,10 @@ class Fleet:
         if not ctx.task.startswith("health:"):
             if self.is_(name, "check fails once") and self.calls[name, ctx.task] == 1:
                 raise ModuleError("busy")
+            if self.is_(name, "check fails"):
+                raise ModuleError("no")
+            if ctx.task == "set" and self.late is not None:
+                return CheckResult(needs_change=(name in self.changed) == self.late)
             return CheckResult(needs_change=not self.is_(name, "converged"))
         self.checks[name] += name in self.changed
         symptom = self.kinds.get(name, "") if self.checks[name] else ""
@@ -264,7 +272,7 @@ async def test_the_waves_hold_only_reachable_targets_that_need_a_change(project)
     kinds = {"k0": "offline", "k1": "was blank", **dict.fromkeys(NAMES[2:8], "converged")}
     fleet = Fleet(project, "1,50%,rest", kinds, count=12)
     assert (await fleet.run(), fleet.states) == (1, [])
-    assert fleet.rounds == ["1: k8", "2: k9 k10", "3: k11 k1"]
+    assert fleet.rounds == ["1: k8", "2: k9 k10", "3: k11", "4: k1"]
     (planned,) = fleet.recorder.of(RolloutPlanned)
     assert (planned.in_order, planned.offline) == (NAMES[2:8], ["k0"])
     assert planned.seq < fleet.recorder.of(TaskStarted, phase="apply")[0].seq
@@ -289,13 +297,6 @@ async def test_an_ignored_failure_of_the_first_check_is_not_up_to_date(project):
     assert (await fleet.run(), fleet.changed) == (0, ["k0"])
 
 
-@pytest.mark.parametrize("passed", [{}, {"health:look": "the digest of other values"}])
-async def test_a_check_that_was_edited_since_it_passed_has_new_values(project, passed):
-    fleet = Fleet(project, "1", {"k0": "was blank"}, count=1, plan={"passed_checks": passed})
-    await fleet.run()
-    assert fleet.recorder.of(HealthChecked)[0].checks[0].is_new == bool(passed)
-
-
 async def test_a_variable_of_a_health_check_needs_proof(project):
     pages = {name: {"page": "right" if name == "k0" else "typo"} for name in NAMES}
     kinds, check = dict.fromkeys(NAMES[1:], "was blank"), {"params": {"url": "{{ page }}"}}
@@ -305,9 +306,10 @@ async def test_a_variable_of_a_health_check_needs_proof(project):
 
 @pytest.mark.parametrize("kind", DOUBTS)
 @pytest.mark.parametrize("name", ["k0", "k1"])
-async def test_a_target_that_cannot_be_judged_is_one_failure(project, kind, name):
+async def test_a_target_that_cannot_be_judged_counts_as_unhealthy(project, kind, name):
     fleet = Fleet(project, "1,1,rest", {name: kind}, max_failed=1)
-    assert (await fleet.run(), len(fleet.changed), fleet.states) == (1, 6, [])
+    expected = (1, 1, ["halted"]) if name == "k0" else (1, 6, [])
+    assert (await fleet.run(), len(fleet.changed), fleet.states) == expected
 
 
 @pytest.mark.parametrize(("allowed", "code"), [(1, 1), (2, 0)])
@@ -367,10 +369,8 @@ async def test_no_target_of_a_later_wave_is_changed_after_a_failure(project, kin
         waves = fleet.recorder.of(WaveChanged, state="running")
         wave_of = {name: event.wave for event in waves for name in event.targets}
         assert code != 0, case
-        assert fleet.states == ["halted"], case
-        if kind == "refused":  # the look finds that
-            assert fleet.changed == [], case
-            continue
+        is_done = set(NAMES[:count]) - set(kinds) <= set(fleet.changed)
+        assert fleet.states == ["halted"] or is_done, case
         assert all(wave_of[name] <= wave_of[culprit] for name in fleet.changed), case
         assert max(wave_of.values()) == wave_of[culprit], case
         # What a wave changes, beyond the targets that were broken anyway, is bounded by its size.
@@ -530,7 +530,7 @@ async def test_a_target_that_is_off_at_the_end_spoils_the_exit_code(project):
 
 
 async def test_changed_targets_are_checked_while_the_run_waits(project, monkeypatch):
-    monkeypatch.setattr(driver, "WATCH_INTERVAL_S", 0.001)
+    monkeypatch.setattr(watching, "WATCH_INTERVAL_S", 0.001)
     fleet = Fleet(project, "1,rest", {"k2": "offline"}, count=3, wait=600)
     fleet.on(WaveChanged, lambda: fleet.kinds.update(k0="blank"), wave=2, state="passed")
     assert (await fleet.run(), fleet.states) == (1, ["halted"])
@@ -547,7 +547,7 @@ async def test_a_source_that_is_edited_while_a_wave_runs_is_not_sent_again(proje
 async def test_a_soak_checks_its_targets_before_its_time_is_up(project, monkeypatch):
     monkeypatch.setattr(driver, "_CHECKS_PER_SOAK", 10**6)
     monkeypatch.setattr(driver, "_MIN_SOAK_INTERVAL_S", 0)
-    monkeypatch.setattr(driver, "WATCH_INTERVAL_S", 3600)
+    monkeypatch.setattr(watching, "WATCH_INTERVAL_S", 3600)
     fleet = Fleet(project, "1,rest", {"k0": "blank later"}, soak="1h")
     assert (await fleet.run(), fleet.changed) == (1, ["k0"])
 
@@ -595,8 +595,9 @@ async def test_a_pause_contacts_no_further_target(project):
 
 
 async def test_a_soak_that_is_abandoned_does_not_wait_for_its_time(project, monkeypatch):
-    monkeypatch.setattr(driver, "WATCH_INTERVAL_S", 0.001)
-    fleet = Fleet(project, "1", {"k0": "blank later"}, count=1, soak="1h", max_failed=1)
+    monkeypatch.setattr(watching, "WATCH_INTERVAL_S", 0.001)
+    fleet = Fleet(project, "1", count=1, soak="1h", max_failed=1)
+    fleet.on(WaveChanged, lambda: fleet.control.cancel("k0", "operator"), state="soaking")
     assert (await fleet.run(), fleet.states) == (1, [])
 
 
@@ -610,3 +611,63 @@ async def test_cancelling_the_run_in_its_last_check_fails_no_target(project):
     fleet.bus.add_sink(cancel_at_once)
     assert await fleet.run() == 130
     assert fleet.recorder.of(TargetJudged, judgement="failed") == []
+
+
+@pytest.mark.parametrize("kind", ["refused", "offline", "check fails"])
+async def test_a_target_that_was_not_changed_stops_nobody(project, kind):
+    fleet = Fleet(project, "1,rest", {"k0": kind})
+    assert await fleet.run() != 0
+    assert (len(fleet.changed), fleet.states) == (5, [])
+
+
+async def test_unhealthy_targets_go_last_whatever_their_group_and_own_values(project):
+    own = {"task": {"params": {"show": "{{ n }}"}}, "vars": {name: {"n": name} for name in NAMES}}
+    fleet = Fleet(project, "lobby,rest,k0", dict.fromkeys(LOBBY, "was blank"), **own)
+    assert (await fleet.run(), fleet.states) == (1, [])
+    assert fleet.rounds == ["1: k1", "1: k2 k5", "2: k0", "3: k3 k4"]
+
+
+@pytest.mark.parametrize("concurrency", [1, 32])
+@pytest.mark.parametrize(("kind", "code", "count"), [("blank later", 1, 1), ("", 0, 5)])
+async def test_an_unforeseen_change_goes_to_one_target_first(
+    project, concurrency, kind, code, count
+):
+    task = {"when": "target.name != 'k0'", "throttle": 1, "timeout": 600, "ignore_errors": True}
+    options = {"task": task, "first_task": {"key": "other"}, "late": True, "barrier": True}
+    fleet = Fleet(
+        project, "1,rest", dict.fromkeys(NAMES[1:], kind), concurrency=concurrency, **options
+    )
+    assert await fleet.run() == code
+    assert len(fleet.recorder.of(TaskStarted, task="set", phase="apply")) == count
+    assert len(fleet.recorder.of(TaskFinished, status="failed", reason="halted")) == 5 - count
+
+
+async def test_a_predicted_change_that_nobody_makes_holds_nobody_back(project):
+    fleet = Fleet(project, "1,rest", first_task={"key": "other"}, late=False)
+    assert (await fleet.run(), fleet.rounds) == (0, ["1: k0", "2: k1 k2 k3 k4 k5"])
+
+
+async def test_a_target_that_is_off_in_its_turn_joins_a_later_wave(project):
+    fleet = Fleet(project, "1", count=3, wait=600)
+    fleet.on(WaveChanged, lambda: fleet.kinds.update(k1="offline"), wave=1)
+    fleet.on(WaveChanged, fleet.kinds.clear, wave=3)
+    assert (await fleet.run(), fleet.changed) == (0, ["k0", "k2", "k1"])
+
+
+async def test_an_accepted_target_still_halts_if_it_turns_unhealthy(project):
+    fleet = Fleet(project, "1,rest", {"k0": "no capture"})
+    fleet.on(RolloutChanged, lambda: fleet.kinds.update(k0="blank"), state="asking")
+    fleet.on(RolloutChanged, lambda: fleet.control.steer("accept"), state="asking")
+    with fleet.control.attended():
+        assert (await fleet.run(), fleet.states) == (1, ["asking", "running", "halted"])
+
+
+async def test_a_pause_does_not_prolong_the_last_soak(project):
+    fleet = Fleet(project, "1", count=1)
+    fleet.on(WaveChanged, lambda: fleet.control.steer("pause"), state="soaking")
+    assert (await fleet.run(), fleet.states) == (0, ["paused"])
+
+
+async def test_a_fix_goes_to_a_broken_one_of_the_resumed_targets_first(project):
+    fleet = Fleet(project, "1,rest", {"k2": "cured"}, count=3, unproven=["k1", "k2"])
+    assert (await fleet.run(), fleet.changed) == (0, ["k2", "k1", "k0"])

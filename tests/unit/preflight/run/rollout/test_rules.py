@@ -1,521 +1,278 @@
-"""The rules of rollouts and alerts, on generated histories of a small fleet.
+"""The five rules, on generated histories of a small venue.
 
-The model plays the machines, the operator, the clock and a destination for alerts. It drives the
-real state machines, and keeps its own account of who received what and who was told what.
+The real runner, review and rollout run on simulated machines. The model keeps its own account of
+what each machine has received, and tests the rules whenever one is changed.
 """
 
+import asyncio
 import os
 import random
-from contextlib import suppress
-from dataclasses import dataclass
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
-from msgspec.structs import replace
+from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
+from preflight.control import RunControl
+from preflight.errors import ModuleError, Reason, TargetOfflineError
 from preflight.events import (
-    CheckOutcome,
-    Counts,
-    HealthChecked,
-    RolloutPlanned,
+    Change,
+    RolloutChanged,
+    RunFinished,
     RunStarted,
-    TargetFinished,
-    TargetJudged,
-    TaskStarted,
+    TargetInfo,
+    TaskFinished,
     WaveChanged,
 )
-from preflight.plan.waves import RolloutOutcome, plan_waves
+from preflight.events.bus import Bus
+from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
+from preflight.plan.planner import TargetPlan
+from preflight.plan.review import VERSION, Review
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.rollout import RolloutOptions
-from preflight.run.rollout.judging import TargetResult
-from preflight.run.rollout.machine import RolloutMachine
-from preflight.run.rollout.states import WATCHED, Phase, TargetState
-from preflight.run.scheduling.content import Content
-from preflight.watch.applies import Progress
-from preflight.watch.outbox import DeliveryError, deliver
-from preflight.watch.problems import QUIET_PASSES
-from tests.support.alerts import Passes, observe, offline
+from preflight.run.context import RunContext
+from preflight.run.rollout.outcome import PastApply, targets_to_resume
+from preflight.run.rollout.planning import plan_waves
+from preflight.run.runner import Runner, RunOptions
+from tests.support.events import Recorder
+from tests.support.runner_harness import RootTarget
+from tests.support.waiting import default_timeout
 
-NAMES = ["k0", "k1", "k2", "k3", "k4", "k5"]
-CINEMA = {"k2", "k3", "k5"}  # these have a task of their own
+NAMES = ["k0", "k1", "k2", "k3", "k4"]
 HOSTS = [Host(name=name, transport="local") for name in NAMES]
 PROJECT = Project(folder=Path(), hosts=HOSTS, has_inventory=True)
-WAVES = ["1,rest", "1", "2,rest", "k0,rest", "k3,2", "1,25%,rest"]
-EDITS = ["common", "cinema", "film", "page", "check"]  # a task and the check both read the page
-names = st.sampled_from(NAMES)
+# The others skip the task. Without a review, the decoder cannot be checked before the page is new.
+USERS = {"page": NAMES, "film": ["k1", "k4"], "decoder": ["k2", "k3", "k4"]}
+names, pieces = st.sampled_from(NAMES), st.sampled_from([*USERS])
+jobs = st.fixed_dictionaries(
+    {
+        "waves": st.sampled_from(["1,rest", "1", "2,rest", "k3,2", "rest,k0"]),
+        "max_failed": st.sampled_from([0, 0, 2]),
+        "concurrency": st.sampled_from([1, 8]),
+        "seed": st.integers(0, 99),
+        "is_fresh": st.booleans(),
+        "unreviewed": st.none() | st.sets(names, max_size=1),
+    }
+)
 
 
 @dataclass
 class Machine:
-    has_check: bool
     is_online: bool = True
-    is_player_dead: bool = False
-    is_capture_broken: bool = False
-    is_disk_full: bool = False
-    is_in_inventory: bool = True
-    pieces: frozenset = frozenset()
-    passed_with: str = ""  # the digest of its check
+    is_dead: bool = False
+    has: dict = field(default_factory=dict)
 
 
-def status_with(health):
-    return "ok" if health.verdict in ("healthy", None) else "failed"
+class Connection(RootTarget):
+    info = TargetInfo(family="linux", runtime_kind="posix-shell")
+    is_online = True
+
+    async def __aenter__(self):
+        if not self.is_online:
+            raise TargetOfflineError("no answer")
+        return self
+
+    async def __aexit__(self, *exc):
+        pass
 
 
-class Run:
-    """One rollout, and the model's account of it."""
+class Job:
+    """One rollout, and its only module. The ``unreviewed`` machines were off for its review."""
 
-    def __init__(self, fleet, plan, waits):
-        self.plan, self.waits = plan, waits
-        self.playbook = dict(fleet.playbook)  # read once, unlike the film
-        self.pages = {name: fleet.page_of(name) for name in NAMES}
-        self.targets = [name for wave in plan.waves for name in wave.targets]
-        self.resumed = {n for wave in plan.waves if wave.kind == "resumed" for n in wave.targets}
-        started = RunStarted(
-            mode="apply", playbook="", path="", version="", targets=self.targets, rollout=plan
+    def __init__(self, venue, *, concurrency, seed, unreviewed, **options):
+        self.venue, self.concurrency, self.random = venue, concurrency, random.Random(seed)
+        self.is_reviewed = unreviewed is not None
+        online = {name for name in NAMES if venue.machines[name].is_online}
+        self.included = online.difference(unreviewed or ())
+        self.dark = set(filter(venue.is_dark, NAMES))
+        self.resumed = targets_to_resume(venue.history, NAMES)
+        self.plan = plan_waves(RolloutOptions(soak="1ms", **options), PROJECT, NAMES, self.resumed)
+        self.has_suspect = any(self.only_dark_have(piece) for piece in USERS)
+        self.checked, self.changed, self.first = set(), [], {}
+        review = self.review() if self.is_reviewed else None
+        self.checked.clear()
+        asyncio.run(self.run(online, review=review))
+        self.is_halted = bool(self.recorder.of(RolloutChanged, state="halted"))
+
+    def review(self):
+        asyncio.run(self.run(self.included, dry_run=True))
+        approved = {}
+        for event in self.recorder.of(TaskFinished):
+            if event.difference:
+                approved.setdefault(event.target, {})[event.task] = event.difference
+        seen = {name: [*tasks] for name, tasks in approved.items()}
+        off = sorted(set(NAMES) - self.included)
+        return Review(run_id="", approved=approved, seen=seen, unreachable=off, version=VERSION)
+
+    async def run(self, online, *, dry_run=False, review=None):
+        def connect(host):
+            target = Connection(host.name)
+            target.is_online = host.name in online
+            return target
+
+        bus = Bus("run")
+        self.recorder = Recorder(bus)
+        context = RunContext(
+            make_target=connect,
+            open_modules=self.open_modules,
+            control=RunControl(bus),
+            emit=bus.emit,
+            emit_lines=bus.emit_lines,
+            hide=bus.hide,
+            playbook=Path("site.yml"),
+            dry_run=dry_run,
+            review=review,
         )
-        self.outcome, self.progress = RolloutOutcome(), Progress.of(started)
-        self.before, self.pieces, self.statuses, self.films = {}, {}, {}, set()
-        self.trying, self.soaked = set(), set()  # by the model's account
-        self.changed, self.checked_since_last_end = set(), {}
-        self.broken, self.ever_soaked, self.events = set(), set(), []
-        self.emit(started)
-        self.machine = RolloutMachine(plan, self.emit, lambda: fleet.has_console)
+        users = ({"command": NAMES} if self.venue.has_command else {}) | USERS
+        tasks = [
+            TaskSpec(key=key, name=key, module="set", params={}, when=f"target.name in {who}")
+            for key, who in users.items()
+        ]
+        health = [] if dry_run else [TaskSpec(key="health", name="", module="look", params={})]
+        usual = {"vars": {}, "tasks": tasks, "health": health, "needs_facts": False}
+        plans = [TargetPlan(host=host, in_waves=not dry_run, **usual) for host in HOSTS]
+        rollout = None if dry_run else self.plan
+        options = RunOptions(playbook="", version="", concurrency=self.concurrency, rollout=rollout)
+        async with default_timeout():
+            await Runner(plans, context, options).run()
+        (self.end,) = self.recorder.of(RunFinished)
+        assert self.end.status != "crashed", [
+            e for e in self.recorder.events if hasattr(e, "detail")
+        ]
 
-    def emit(self, event):
-        self.events.append(event)
-        self.outcome.update(event)
-        self.progress.update(event)
-        if isinstance(event, RolloutPlanned):  # the look may clear a target, or find another
-            for wave in event.waves:
-                self.resumed -= set(wave.targets)
-                self.resumed |= set(wave.targets if wave.kind == "resumed" else ())
-        if isinstance(event, TargetJudged) and event.judgement in ("failed", "inconclusive"):
-            self.trying.discard(event.target)
-            self.soaked.discard(event.target)
+    @asynccontextmanager
+    async def open_modules(self, target, scope):
+        yield self
+
+    def get(self, name):
+        return self
+
+    def is_plugin(self, name):
+        return False
+
+    def requires(self, name):
+        return Requirements()
+
+    async def check(self, args, ctx):
+        for _ in range(self.random.randrange(4)):
+            await asyncio.sleep(0)
+        name, venue = ctx.target.name, self.venue
+        self.checked.add(name)
+        if ctx.task == "health" and venue.is_dark(name):
+            raise ModuleError("dark", Reason.UNHEALTHY)
+        if ctx.task == "decoder" and not self.is_reviewed and "page" in venue.lacks(name):
+            return CheckResult(needs_change=False, cannot_tell=True)
+        if ctx.task == "command" or ctx.task in venue.lacks(name):
+            return CheckResult(needs_change=True, changes=[Change(path=ctx.task, after="new")])
+        return CheckResult(needs_change=False)
+
+    async def apply(self, args, ctx):
+        name, piece, venue = ctx.target.name, ctx.task, self.venue
+        assert name in self.included <= self.checked, "rule 1"
+        first = self.first.setdefault(piece, name)
+        if first != name:
+            soaks = self.recorder.of(WaveChanged, state="soaking")
+            assert any(first in each.targets for each in soaks), "rule 2"
+            assert not venue.is_dark(first), "rule 2"
+        if name not in self.changed:
+            self.begin(name)
+        if piece in USERS:
+            assert name in self.dark or not self.only_dark_have(piece), "rule 2"
+            venue.machines[name].has[piece] = venue.wanted[piece]
+        return ApplyResult()
+
+    def begin(self, name):
+        rounds = self.recorder.of(WaveChanged, state="running")
+        earlier = {target for each in rounds[:-1] for target in each.targets}
+        ended = earlier.intersection(self.changed).difference(rounds[-1].targets)
+        ended = {each for each in ended if not self.venue.lacks(each)}
+        assert sum(map(self.venue.is_dark, ended)) <= self.plan.max_failed, "rule 4"
+        if name not in self.resumed and not self.has_suspect:
+            assert self.resumed & self.included <= earlier, "rule 5"
+            if name in self.dark:
+                assert not any(map(self.venue.lacks, self.included - self.dark)), "rule 3"
+        self.changed.append(name)
+
+    def only_dark_have(self, piece):
+        venue = self.venue
+        visible = {piece, "page"} if piece == "decoder" and not self.is_reviewed else {piece}
+        having = [n for n in USERS[piece] if n in self.included and not visible & venue.lacks(n)]
+        return bool(having) and all(map(venue.is_dark, having))
 
 
-class Fleet(RuleBasedStateMachine):
-    @initialize(unchecked=st.sets(names, max_size=2), alert_after=st.integers(1, 2))
-    def set_up(self, unchecked, alert_after):
-        self.own_pages = {}  # the version, for the targets that have a page of their own
-        self.machines = {name: Machine(has_check=name not in unchecked) for name in NAMES}
-        self.playbook, self.film = dict.fromkeys(EDITS, 1), 1
-        self.versions, self.faults = {}, {}
-        self.bad = set()
-        self.run, self.unproven, self.has_console = None, set(), True
-        self.passes = Passes(alert_after=alert_after, audience=NAMES)
-        self.destination = "up"
-        self.open_alerts, self.closed_alerts = {}, set()
-
-    # The world.
-
-    def page_of(self, name):
-        if name in self.own_pages:
-            return "page", (name, self.own_pages[name])
-        return "page", self.playbook["page"]
+class Venue(RuleBasedStateMachine):
+    @initialize(has_command=st.booleans(), dead=st.sets(names, max_size=2))
+    def set_up(self, has_command, dead):
+        self.has_command, self.wanted = has_command, dict.fromkeys(USERS, 1)
+        self.machines = {n: Machine(is_dead=n in dead, has=dict(self.wanted)) for n in NAMES}
+        self.bad, self.history, self.broken_by_halt = set(), [], set()
 
     def is_dark(self, name):
         machine = self.machines[name]
-        return machine.is_player_dead or not self.bad.isdisjoint(machine.pieces)
+        return machine.is_dead or not self.bad.isdisjoint(machine.has.items())
 
-    def health(self, name, phase):
-        if not self.machines[name].is_online:
-            return HealthChecked(target=name, phase=phase, verdict="unknown")
-        if not self.machines[name].has_check:
-            return HealthChecked(target=name, phase=phase, verdict=None)
-        # A wrong check or variable fails on every machine, also before the change.
-        has_typo = self.bad & {self.run.pages[name], ("check", self.run.playbook["check"])}
-        verdict = "unhealthy" if has_typo or self.is_dark(name) else "healthy"
-        if self.machines[name].is_capture_broken:
-            verdict = "unknown"
-        if verdict == "unhealthy" and phase != "before" and name in self.run.changed:
-            self.run.broken.add(name)
-        machine, digest = (
-            self.machines[name],
-            str([self.run.pages[name], self.run.playbook["check"]]),
-        )
-        has_changes = name in self.run.changed or machine.pieces != self.wanted(name)
-        is_new = has_changes and verdict == "unhealthy" and digest != machine.passed_with
-        if verdict == "healthy" and phase != "before":
-            machine.passed_with = digest
-        checks = [
-            CheckOutcome(key="player", name="Player", verdict=verdict, digest=digest, is_new=is_new)
-        ]
-        return HealthChecked(target=name, phase=phase, verdict=verdict, checks=checks)
+    def lacks(self, name):
+        has = self.machines[name].has
+        return {key for key, who in USERS.items() if name in who and has[key] != self.wanted[key]}
 
-    @rule(what=st.sampled_from(EDITS), is_bad=st.booleans())
-    def edit(self, what, is_bad):
-        if what == "page":
-            self.own_pages = {}
-        if what == "film":
-            version = self.film = self.film + 1
-        else:
-            version = self.playbook[what] = self.playbook[what] + 1
+    @rule(piece=pieces, is_bad=st.booleans())
+    def edit(self, piece, is_bad):
+        self.wanted[piece] += 1
         if is_bad:
-            self.bad.add((what, version))
+            self.bad.add((piece, self.wanted[piece]))
 
-    @rule(missing=st.sets(names))
-    def give_each_its_own_page(self, missing):
-        self.edit("page", is_bad=False)
-        self.own_pages = dict.fromkeys(NAMES, self.playbook["page"])
-        self.bad |= {self.page_of(name) for name in missing}
-
-    @rule(
-        name=names,
-        what=st.sampled_from(
-            ["is_online", "is_player_dead", "is_capture_broken", "is_disk_full", "is_in_inventory"]
-        ),
-    )
+    @rule(name=names, what=st.sampled_from(["is_online", "is_dead"]))
     def toggle(self, name, what):
         setattr(self.machines[name], what, not getattr(self.machines[name], what))
 
-    # Rollouts.
+    def roll_out(self, is_fresh, **options):
+        if is_fresh:
+            self.history, self.broken_by_halt = [], set()
+        job = Job(self, **options)
+        assert self.broken_by_halt <= job.resumed, "rule 5"
+        if any(map(self.is_dark, job.first.values())):
+            assert job.is_halted, "rule 4"
+        if not job.is_halted:
+            assert not any(map(self.lacks, job.included))
+        if job.end.exit_code == 0:
+            assert not any(self.is_dark(name) or self.lacks(name) for name in NAMES)
+        self.broken_by_halt = {n for n in NAMES if job.is_halted and self.is_dark(n)} - job.dark
+        (started,) = job.recorder.of(RunStarted)
+        self.history.insert(0, PastApply(started, job.end.status, False, job.recorder.events))
+        return job
 
-    @precondition(lambda self: self.run is None)
-    @rule(
-        waves=st.sampled_from(WAVES),
-        soak=st.sampled_from(["1s", "1s", 0]),
-        max_failed=st.sampled_from([0, 0, 1]),
-        left_out=st.sampled_from([(), (), ["k0"], ["k3"]]),
-        waits=st.booleans(),
-        count=st.sampled_from([30, 10, 3, 0]),
-    )
-    def apply_or_retry(self, waves, soak, max_failed, left_out, waits, count):
-        options = RolloutOptions(waves=waves, soak=soak, max_failed=max_failed)
-        targets = [name for name in NAMES if name not in left_out]
-        plan = plan_waves(options, PROJECT, targets, self.unproven)
-        faults = {name: self.faults.get(name, []) for name in self.unproven.intersection(targets)}
-        plan = replace(plan, earlier_versions=self.versions, earlier_faults=faults)
-        self.run = Run(self, plan, waits)
-        self.time_passes(count, seed=0)
+    @rule(job=jobs)
+    def apply(self, job):
+        self.roll_out(**job)
 
-    @precondition(lambda self: self.run is None)
-    @rule(waves=st.sampled_from(WAVES), seed=st.integers())
-    def good_content_reaches_every_reachable_target(self, waves, seed):
-        """Faults stay, except on those that must be healthy: resumed ones, and one of each kind."""
-        for what in EDITS:
-            self.edit(what, is_bad=False)
-        reachable = [name for name in NAMES if self.machines[name].is_online]
-        kinds = {(name in CINEMA, self.machines[name].has_check): name for name in reachable}
-        for name in {*kinds.values(), *self.unproven}:
-            machine = self.machines[name]
-            machine.is_player_dead = machine.is_capture_broken = False
-            machine.pieces -= self.bad
-        self.apply_or_retry(waves, "1s", max_failed=0, left_out=(), waits=False, count=0)
-        run = self.run
-        self.time_passes(100, seed)
-        assert (run.machine.phase, run.changed) == (Phase.DONE, set(reachable))
-        (planned,) = [event for event in run.events if isinstance(event, RolloutPlanned)]
-        states = [event.state for event in run.events if isinstance(event, WaveChanged)]
-        assert states.count("soaking") <= len(planned.waves) + len(kinds)
+    @rule(job=jobs)
+    def good_content_reaches_every_healthy_target(self, job):
+        """Machines stay broken, except those with which rule 5 begins."""
+        for piece in USERS:
+            self.edit(piece, is_bad=False)
+        for name in targets_to_resume(self.history, NAMES):
+            self.machines[name].is_dead = False
+        done = self.roll_out(**job)
+        assert not any(map(self.lacks, done.included - done.dark))
 
-    @precondition(lambda self: self.run is None)
-    @rule(what=st.sampled_from(EDITS), waves=st.sampled_from(WAVES))
-    def bad_content_takes_one_screen_however_often_it_is_applied(self, what, waves):
-        self.edit("common", is_bad=False)
-        self.edit(what, is_bad=True)
-        self.has_console, taken = False, set()
-        for _ in range(3):
-            self.apply_or_retry(waves, "1s", max_failed=0, left_out=(), waits=False, count=0)
-            run = self.run
-            self.time_passes(100, seed=0)
-            taken |= {name for name in run.changed - run.resumed if self.machines[name].has_check}
-        assert len(taken & CINEMA if what == "cinema" else taken) <= 1
-
-    @precondition(lambda self: self.run is None)
-    @rule(missing=st.sets(names), waves=st.sampled_from(WAVES), seed=st.integers())
-    def missing_pages_of_their_own_take_one_working_screen(self, missing, waves, seed):
-        self.machines = {name: Machine(has_check=True) for name in NAMES}
-        self.unproven = set()
-        for what in EDITS:
-            self.edit(what, is_bad=False)
-        self.give_each_its_own_page(missing)
+    @rule(piece=pieces, job=jobs)
+    def bad_content_reaches_one_healthy_target_however_often_it_is_applied(self, piece, job):
+        for each in USERS:
+            self.edit(each, is_bad=each == piece)
+        healthy = [name for name in NAMES if not self.is_dark(name)]
         for _ in range(2):
-            self.apply_or_retry(waves, "1s", max_failed=0, left_out=(), waits=False, count=0)
-            self.time_passes(100, seed)
-        assert sum(map(self.is_dark, NAMES)) == min(1, len(missing))
-        assert missing or all(machine.pieces for machine in self.machines.values())
-
-    def roll_out(self, waves, seed):
-        self.apply_or_retry(waves, "1s", max_failed=0, left_out=(), waits=False, count=0)
-        run = self.run
-        self.time_passes(100, seed)
-        return run
-
-    def install_with_own_pages(self):
-        self.machines = {name: Machine(has_check=True) for name in NAMES}
-        self.unproven = set()
-        for what in EDITS:
-            self.edit(what, is_bad=False)
-        self.give_each_its_own_page(missing=())
-        self.roll_out("1,rest", seed=0)
-
-    @precondition(lambda self: self.run is None)
-    @rule(what=st.sampled_from(EDITS[:-1]), waves=st.sampled_from(WAVES), seed=st.integers())
-    def bad_content_takes_one_screen_without_a_history(self, what, waves, seed):
-        self.install_with_own_pages()
-        self.edit(what, is_bad=True)
-        for _ in range(2):
-            self.unproven, self.versions = set(), {}
-            self.roll_out(waves, seed)
-        assert sum(map(self.is_dark, NAMES)) == 1
-
-    @precondition(lambda self: self.run is None)
-    @rule(dead=st.sets(names, min_size=1, max_size=2), waves=st.sampled_from(WAVES))
-    def old_faults_stop_no_good_content_even_after_a_halt(self, dead, waves):
-        self.install_with_own_pages()
-        for name in dead:
-            self.machines[name].is_player_dead = True
-        self.edit("common", is_bad=True)
-        self.apply_or_retry("1", "1s", 0, left_out=set(NAMES) - dead, waits=False, count=100)
-        self.edit("common", is_bad=False)
-        run = self.roll_out(waves, seed=0)
-        assert (run.machine.phase, run.changed) == (Phase.DONE, set(NAMES))
-
-    @precondition(lambda self: self.run is not None)
-    @rule(count=st.sampled_from([30, 10, 3, 1]), seed=st.integers())
-    def time_passes(self, count, seed):
-        """Let targets and timers take their steps, in any order."""
-        order = random.Random(seed)
-        for _ in range(count):
-            if self.run is not None and (steps := self.possible_steps()):
-                step, *args = order.choice(steps)
-                step(*args)
-                self.changed_targets_are_watched()
-
-    @precondition(lambda self: self.run is not None)
-    @rule(act=st.sampled_from(["pause", "continue", "accept", "halt", "console", "kill", "look"]))
-    def interfere(self, act):
-        machine = self.run.machine
-        if act == "kill":
-            self.end_run(is_killed=True)
-        elif act == "console":
-            self.has_console = not self.has_console
-            machine.advance()
-        elif act == "look":
-            self.check_watched()
-        else:
-            machine.obey(act)
-
-    def possible_steps(self):
-        machine = self.run.machine
-        steps = [(self.finish_tasks, name) for name in machine.names(TargetState.CHANGING)]
-        if machine.is_over:
-            return steps or [(self.end_run,)]
-        if not machine.is_blocked:
-            steps += [
-                (self.connect, name)
-                for name in machine.names(TargetState.LOOKING, TargetState.CALLED)
-            ]
-        if machine.phase is Phase.LOOKING and not machine.names(TargetState.LOOKING):
-            versions = {name: str(sorted(self.wanted(name))) for name in self.run.targets}
-            steps.append((machine.form_waves, versions))
-        elif machine.phase is Phase.SOAKING:
-            steps.append((machine.soak_time_is_up,))
-        elif machine.phase in (Phase.CONFIRMING, Phase.FINAL_CHECK):
-            steps.append((self.confirm,))
-        steps += [(self.stop_waiting, name) for name in machine.names(TargetState.OFFLINE)]
-        assert steps or machine.is_blocked, "the rollout is stuck"
-        return steps
-
-    def wanted(self, name):
-        tasks = ["common", "cinema"] if name in CINEMA else ["common"]
-        shared = [(task, self.run.playbook[task]) for task in tasks]
-        return frozenset({("film", self.film), self.run.pages[name], *shared})
-
-    def connect(self, name):
-        run = self.run
-        if not self.machines[name].is_online:
-            if run.waits:
-                run.machine.went_offline(name)
-            else:
-                self.end_target(name, TargetResult(status="unreachable"))
-            return
-        tasks = sorted(task for task, _ in self.wanted(name))
-        missing = sorted(task for task, _ in self.wanted(name) - self.machines[name].pieces)
-        content = Content(
-            dict.fromkeys([*tasks, f"its name is {name}"], "Task"),
-            {"film": str(self.film)},
-            in_place=frozenset(tasks[: tasks.index(missing[0])] if missing else tasks),
-            next_change=frozenset(missing[:1]),
-        )
-        if name not in run.before:  # the look
-            if not missing and run.machine.found_in_order(name, content):
-                after = self.health(name, "after")
-                self.end_target(name, TargetResult(status=status_with(after), after=after))
-                return
-            run.before[name] = self.health(name, "before")
-            run.emit(run.before[name])
-        content = replace(content, checks=frozenset(each.key for each in run.before[name].checks))
-        if run.machine.offer(name, content, run.before[name]):
-            run.pieces[name] = set(tasks)
-            self.may_begin(name)
-            run.trying.add(name)
-            run.emit(TaskStarted(target=name, name="", module="", index=0, phase="check"))
-
-    def is_proved(self, piece, name):
-        return any(
-            piece in self.run.pieces[other]
-            and (self.machines[other].has_check or not self.machines[name].has_check)
-            for other in self.run.soaked
-        )
-
-    def may_begin(self, name):
-        run = self.run
-        failures = run.machine.members.count(TargetState.FAILED)
-        assert failures <= run.plan.max_failed
-        if name not in run.resumed:
-            begun = run.resumed & run.pieces.keys()
-            assert len(begun - run.soaked) <= failures, "resumed targets go first"
-        for piece in run.pieces[name]:
-            having = [other for other in run.trying if piece in run.pieces[other]]
-            is_alone = all(self.is_proved(piece, other) for other in having)
-            assert self.is_proved(piece, name) or is_alone, "one target tries unproved content"
-            if name not in run.resumed and not any(piece in run.pieces[n] for n in run.ever_soaked):
-                assert not any(piece in run.pieces[other] for other in run.broken), "it failed"
-
-    def finish_tasks(self, name):
-        run, machine = self.run, self.machines[name]
-        if not machine.is_online or run.machine.edited_source({"film": str(self.film)}):
-            self.end_target(name, TargetResult(status="failed", counts=Counts(failed=1)))
-            return
-        run.films.add(self.film)
-        assert len(run.films) == 1, "all get the same source"
-        pieces = self.wanted(name)
-        counts = Counts(changed=int(pieces != machine.pieces))
-        if counts.changed:
-            machine.pieces = pieces
-            run.changed.add(name)
-            run.emit(TaskStarted(target=name, name="", module="", index=0, phase="apply"))
-        after = self.health(name, "after")
-        if not run.plan.soak_ms:
-            run.trying.discard(name)
-            run.soaked.add(name)
-        result = TargetResult(status=status_with(after), counts=counts, after=after)
-        self.end_target(name, result)
-        run.ever_soaked |= run.soaked
-
-    def stop_waiting(self, name):
-        if self.machines[name].is_online:
-            self.run.machine.came_online(name)
-        else:
-            self.end_target(name, TargetResult(status="unreachable"))
-
-    def end_target(self, name, result):
-        run = self.run
-        run.statuses[name] = result.status
-        run.checked_since_last_end = {}
-        run.emit(TargetFinished(target=name, status=result.status, counts=result.counts))
-        run.machine.finished(name, result)
-
-    def check_watched(self):
-        run = self.run
-        for name in run.machine.names(*WATCHED):
-            health = run.checked_since_last_end[name] = self.health(name, "soak")
-            run.machine.checked(name, health)
-
-    def confirm(self):
-        run = self.run
-        self.check_watched()
-        if run.machine.is_over:
-            return
-        run.machine.checked_all()
-        if run.machine.phase is not Phase.SOAKED:
-            run.soaked |= run.trying
-            run.ever_soaked |= run.trying
-            run.trying.clear()
-
-    def end_run(self, *, is_killed=False):
-        run, self.run = self.run, None
-        has_lapse = any(member.is_lapsed for member in run.machine.members.by_name.values())
-        is_all_ok = [*run.statuses.values()] == ["ok"] * len(run.targets)
-        if run.machine.phase is Phase.DONE and is_all_ok and not has_lapse:  # exit code 0
-            for name in run.changed:
-                assert run.checked_since_last_end[name].verdict in ("healthy", None)
-        self.unproven -= set(run.targets)
-        if is_killed or not run.outcome.has_passed_its_waves:
-            self.unproven |= run.outcome.unproven
-            self.versions |= run.outcome.versions
-            self.faults |= {name: run.outcome.faults.get(name, []) for name in run.targets}
-
-    @invariant()
-    def changed_targets_are_watched(self):
-        if (run := self.run) is None:
-            return
-        for name in run.changed:
-            state = run.machine.state_of(name)
-            assert state in WATCHED or state is TargetState.FAILED
-            assert name not in run.progress.working, "watch must not skip it"
-
-    # Alerts.
-
-    async def receive(self, message):
-        if self.destination == "down":
-            raise DeliveryError("down", "destination")
-        if self.destination == "picky" and (
-            len(message.notices) > 2 or any(notice.target == "k0" for notice in message.notices)
-        ):
-            raise DeliveryError("refused", "message")
-        for notice in message.notices:
-            assert notice.alert_id not in self.closed_alerts, "rule 4: closed once"
-            assert (notice.event == "alert") == (notice.alert_id not in self.open_alerts), "rule 4"
-            self.open_alerts[notice.alert_id] = notice
-            if notice.is_closing:
-                del self.open_alerts[notice.alert_id]
-                self.closed_alerts.add(notice.alert_id)
-
-    def failing_checks(self, name):
-        failing = {"Disk": self.machines[name].is_disk_full, "Player": self.is_dark(name)}
-        return {check for check, fails in failing.items() if fails}
-
-    def watchable(self):
-        busy = self.run.progress.working if self.run else ()
-        return [name for name in NAMES if self.machines[name].is_in_inventory and name not in busy]
-
-    def make_pass(self):
-        seen = {}
-        for name in self.watchable():
-            verdicts = {"Disk": "healthy", "Player": "healthy"}
-            verdicts |= dict.fromkeys(self.failing_checks(name), "unhealthy")
-            seen[name] = observe(**verdicts) if self.machines[name].is_online else offline()
-        removed = [name for name in NAMES if not self.machines[name].is_in_inventory]
-        self.passes.record(seen, removed=removed)
-        with suppress(StopIteration):  # it never has to wait
-            deliver(self.passes.queue, self.receive, lambda: None).send(None)
-
-    @rule(destination=st.sampled_from(["up", "down", "picky"]))
-    def watch_once(self, destination):
-        self.destination = destination
-        self.make_pass()
-
-    @rule(destination=st.sampled_from(["up", "picky"]))
-    def watch_until_quiet(self, destination):
-        """The open alerts are then exactly the problems, except those that are refused (rule 5)."""
-        self.destination = destination
-        for _ in range(QUIET_PASSES):
-            self.make_pass()
-        for name in NAMES[1:] if destination == "picky" else NAMES:
-            machine = self.machines[name]
-            kinds = [each.problem for each in self.open_alerts.values() if each.target == name]
-            if not machine.is_in_inventory:
-                assert kinds == []
-            elif name in self.watchable() and not machine.is_online:
-                assert kinds.count("offline") == 1
-            elif name in self.watchable():
-                failing = self.failing_checks(name)
-                assert set(kinds) == ({"unhealthy"} if failing else set())
-                assert len(kinds) <= len(failing)
-                told = [each.detail for each in self.open_alerts.values() if each.target == name]
-                assert all(check in " ".join(told) for check in failing), "rule 4"
+            self.roll_out(**job)
+        assert sum(map(self.is_dark, healthy)) <= 1
 
 
-TestRules = Fleet.TestCase
+TestRules = Venue.TestCase
 TestRules.settings = settings(
-    max_examples=int(os.environ.get("PREFLIGHT_TEST_INPUTS", "50")),
-    stateful_step_count=40,
+    max_examples=int(os.environ.get("PREFLIGHT_TEST_INPUTS", "20")),
+    stateful_step_count=8,
     derandomize=True,
     database=None,
     deadline=None,

@@ -5,24 +5,29 @@ import pytest
 from preflight.engine.preparation import prepare
 from preflight.events import (
     Counts,
+    HealthChecked,
     PlannedWave,
     RolloutChanged,
     RolloutPlan,
     RunFinished,
     RunStarted,
     TargetCounts,
+    TargetJudged,
     TaskStarted,
     WaveChanged,
     encode,
 )
-from preflight.history.unproven import unproven_targets
+from preflight.history.past_applies import past_applies
 from preflight.project.rollout import RolloutOptions
 from preflight.records.run_folders import RECORD_NAME, runs_folder
 from preflight.request import Request
+from preflight.run.rollout.outcome import targets_to_resume
 from tests.support.site import Site, sh
 
 ROLLOUT = RolloutPlan(waves=[PlannedWave(name="1", kind="size", size=1, targets=["a"])])
 CHANGE = TaskStarted(target="a", name="Write", module="file", index=0, phase="apply")
+CUT_OFF = HealthChecked(target="a", phase="soak", verdict="unknown")
+COUNTED = TargetJudged(target="a", wave=1, judgement="failed")
 HALT = RolloutChanged(state="halted", wave=1)
 PASSED = WaveChanged(wave=1, name="1", state="passed", targets=["b"])
 FAILED = RunFinished(status="failed", tasks=Counts(), targets=TargetCounts(), exit_code=1)
@@ -38,13 +43,18 @@ def record(project, *events, **fields):
 
 
 def unproven(project):
-    return unproven_targets(project, project / "site.yml", ["a", "b"]).targets
+    return targets_to_resume(past_applies(project, project / "site.yml"), ["a", "b"])
 
 
 @pytest.mark.parametrize(
     ("ending", "expected"),
-    [([HALT, FAILED], {"a"}), ([], {"a"}), ([PASSED, FAILED], set())],
-    ids=["halted", "killed", "within the limit of failures"],
+    [
+        ([CUT_OFF, COUNTED, HALT, FAILED], {"a"}),
+        ([], {"a"}),
+        ([CUT_OFF, COUNTED, PASSED, FAILED], set()),
+        ([COUNTED, HALT, FAILED], set()),
+    ],
+    ids=["halted", "killed", "within the limit of failures", "only a task failed"],
 )
 def test_only_an_unfinished_rollout_leaves_targets(tmp_path, ending, expected):
     record(tmp_path, CHANGE, *ending)

@@ -1,0 +1,146 @@
+"""Rollouts at a venue with broken screens, with and without the record of earlier runs."""
+
+import json
+import shutil
+
+import pytest
+
+from tests.support.site import Site, sh
+
+pytestmark = pytest.mark.slow
+
+SHOW = {"name": "Show", "file": {"dest": "{{ screen }}", "content": "{{ page }} {{ style }}"}}
+HEALTH = [
+    {"name": "Page", **sh("test {{ page }} != typo")},
+    {"name": "Browser", **sh("test ! -e {{ screen }}.dead && ! grep -q bad {{ screen }}")},
+]
+
+
+class Kiosks(Site):
+    def configure(self, *more_tasks, style="old", **pages):
+        hosts = [
+            {"name": n, "transport": "local", "vars": {"screen": n, "page": pages.get(n, "home")}}
+            for n in "abc"
+        ]
+        self.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+        self.playbook(SHOW, *more_tasks, health=HEALTH, vars={"style": style}, rollout={"waves": 1})
+
+    def showing(self, text):
+        return "".join(name for name in "abc" if text in self.read(name))
+
+    def forget(self):
+        shutil.rmtree(self.folder / ".preflight")
+
+
+@pytest.fixture(scope="module")
+def installed(tmp_path_factory):
+    site = Kiosks(tmp_path_factory.mktemp("installed") / "site")
+    site.configure()
+    site.apply()
+    shutil.copytree(site.folder, site.folder.with_name("saved"))
+    return site
+
+
+@pytest.fixture
+def site(installed):
+    shutil.rmtree(installed.folder)
+    shutil.copytree(installed.folder.with_name("saved"), installed.folder)
+    return installed
+
+
+@pytest.mark.parametrize(("tasks", "flags"), [((), ("--processes", "2")), ([sh("true")], ())])
+def test_failed_content_takes_no_second_screen_in_a_fresh_checkout(site, tasks, flags):
+    site.configure(*tasks, style="bad")
+    site.write("b", "home bad")
+    site.forget()
+    assert "-t '!b'" in site.apply("--max-failed", "2", *flags, code=1)
+    site.run("retry", code=1)
+    assert site.showing("bad") == "b"
+    site.run("retry", "-e", "style=new")
+    assert site.showing("new") == "abc"
+
+
+def test_failed_content_takes_no_second_screen_after_a_rename(site):
+    site.configure(style="bad")
+    site.apply(code=1)
+    site.edit("preflight.yml", '"name": "a"', '"name": "cafe"')
+    assert "use apply" in site.run("retry", code=2)
+    assert "only unhealthy targets have the change 'Show': cafe" in site.apply(code=1)
+    assert site.showing("bad") == "a"
+
+
+@pytest.mark.parametrize("changed", ["c", "bc"])
+def test_a_broken_target_that_is_up_to_date_stops_no_other_content(site, changed):
+    site.write("a.dead", "")
+    site.configure(**dict.fromkeys(changed, "new"))
+    assert "halted" not in site.apply(code=1)
+    assert site.showing("new") == changed
+
+
+@pytest.mark.parametrize(("waves", "first"), [("1", "b"), ("a,rest", "a")])
+def test_a_target_that_was_broken_before_a_typo_does_not_block_the_fix(site, waves, first):
+    site.write("a.dead", "")
+    site.apply("-e", "page=typo", "--waves", waves, code=1)
+    site.run("retry", code=1)
+    assert site.showing("typo") == first
+    assert "halted" not in site.run("retry", "-e", "page=new", code=1)
+    assert site.showing("new") == "abc"
+
+
+def test_a_target_that_broke_after_its_change_has_to_be_left_out_only_once(site):
+    site.apply("-e", "style=bad", code=1)
+    site.write("a.dead", "")
+    assert "-t '!a'" in site.apply("-e", "style=new", code=1)
+    site.apply("-e", "style=new", "-t", "!a")
+    assert "halted" not in site.apply("-e", "style=newer", code=1)
+    assert site.showing("newer") == "abc"
+
+
+def test_broken_targets_with_values_of_their_own_stop_no_good_content(site):
+    site.write("a.dead", "")
+    site.write("b.dead", "")
+    assert "Done, but 2 are unhealthy." in site.apply(
+        "-e", "style=new", "--waves", "1,rest", code=1
+    )
+    assert site.showing("new") == "abc"
+
+
+def test_an_unrelated_edit_takes_no_second_screen_in_a_fresh_checkout(site):
+    site.configure({"file": {"dest": "{{ screen }}.volume", "content": "5"}}, style="bad")
+    site.write("b", "home bad")
+    site.forget()
+    assert "Halted." in site.apply(code=1)
+    assert site.showing("bad") == "b"
+
+
+def test_a_broken_target_that_was_left_out_is_left_out_to_go_back(site):
+    site.write("a.dead", "")
+    site.apply("-e", "style=wrong", "-t", "!a")
+    assert "-t '!a'" in site.apply(code=1)
+    site.apply("-t", "!a")
+    assert site.showing("old") == "abc"
+
+
+def test_the_closing_lines_name_an_unhealthy_target(site):
+    site.write("a.dead", "")
+    *_, failure, summary = site.apply("-e", "style=new", code=1).split("\n\n")
+    assert failure.startswith("! Unhealthy: a\n    Browser: ")
+    assert "2 ok, 1 failed" in summary
+
+
+def test_other_tags_neither_halt_at_a_broken_target_nor_forget_it(site):
+    film = {"tags": "films", "when": "screen == 'c'", "file": {"dest": "film", "content": "new"}}
+    site.configure(film, style="bad")
+    site.apply(code=1)
+    assert "halted" not in site.apply("--tags", "films", code=1)
+    assert site.read("film") == "new"
+    site.apply("-e", "style=bad2", code=1)
+    assert site.showing("bad") == "a"
+
+
+def test_a_dead_screen_without_a_cache_does_not_stop_its_removal(site):
+    site.configure({"file": {"dest": "{{ screen }}.cache", "ensure": "absent"}}, style="new")
+    for name in ("a.dead", "b.cache", "c.cache"):
+        site.write(name, "")
+    assert "Done, but 1 is unhealthy." in site.apply(code=1)
+    assert site.showing("new") == "abc"
