@@ -78,7 +78,7 @@ class RemoteState:
 
 
 class RemoteScheduler:
-    """The ``Limiter``, the ``BarrierGroup`` and the rollout's ``Gate`` of one target in a worker."""
+    """The ``Limiter``, the ``BarrierGroup`` and the ``Gate`` of one target in a worker."""
 
     def __init__(self, target: str, main: Caller) -> None:
         self._target = target

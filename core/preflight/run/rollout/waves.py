@@ -74,7 +74,7 @@ def _within(group: PlannedWave, names: Sequence[str]) -> list[str]:
 def not_at_risk(queue: Sequence[Member], suspects: Mapping[str, set[Member]]) -> list[Member]:
     """Return the targets that need no suspect change.
 
-    Unhealthy targets that each have what another needs, as new machines may, do not stop each other.
+    Unhealthy targets that each have what another needs, as new machines may, go nevertheless.
     """
     holders = {
         member: {each for change in member.findings.needs for each in suspects.get(change.task, ())}

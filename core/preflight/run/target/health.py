@@ -228,6 +228,9 @@ class _CheckingModules:
         module = self._modules.get(name)
         return _CheckOnly(module) if self.is_plugin(name) else module
 
+    def builtin(self, name: str) -> Module:
+        return self._modules.builtin(name)
+
     async def stop_plugins(self, names: Set[str]) -> None:
         await self._modules.stop_plugins(names)
 

@@ -7,7 +7,6 @@ from contextlib import suppress
 from functools import partial
 
 from preflight.control import Stopped
-from preflight.errors import Reason
 from preflight.events import (
     Status,
 )
@@ -22,7 +21,6 @@ from preflight.run.review.task_review import TaskReview
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.target.background import BackgroundTasks
-from preflight.run.target.content import source_digests
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.task_run import TaskRun
 from preflight.system.cancellation import unwrap_exception_group
@@ -77,8 +75,6 @@ class ReportedPass(TaskPass):
                 status = await self._wait_at_barrier(task_run, spec)
         if spec.throttle and status is None and task_run.will_start():
             status = await self._wait_for_turn(task_run, spec)
-        if self._plan.in_waves and status is None:
-            status = await self._refuse_edited_source(task_run, spec)
         status = status or await task_run.run()
         is_untouched = status in ("ok", "skipped") and not task_run.report.has_changed
         if not (is_untouched or self.context.dry_run):
@@ -123,18 +119,3 @@ class ReportedPass(TaskPass):
         except Stopped as stop:
             return task_run.stopped(Stopped(stop.request, "nothing_running"))
         return self._skip_if_blocked(task_run, spec)
-
-    async def _refuse_edited_source(self, task_run: TaskRun, spec: TaskSpec) -> Status | None:
-        """Fail a task that would send another version of a source than earlier targets got."""
-        try:
-            async with self.context.control.scope(f"{self._name}/{spec.key}"):
-                sources = await source_digests(spec, self.context)
-                edited = sources and await self._barriers.edited_source(
-                    self._name, spec.key, sources
-                )
-        except Stopped as stop:
-            return task_run.stopped(Stopped(stop.request, "nothing_running"))
-        if not edited:
-            return None
-        error = f"{edited} was edited during the rollout, so it was not sent"
-        return task_run.report.finished("failed", reason=Reason.HALTED, error=error)

@@ -10,7 +10,7 @@ check in place of the tasks, and is the only one if the target is up to date.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 from typing import cast
@@ -28,24 +28,24 @@ from preflight.events import (
 from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.derived import DerivedSecrets
 from preflight.project.templating.scope import Scope
 from preflight.run.context import RunContext, TargetContext
 from preflight.run.requirements import RequirementChecker
 from preflight.run.review.health_review import health_difference, health_digest
 from preflight.run.review.target_review import TargetReview
-from preflight.run.scheduling.barriers import BarrierGroup, Stage
+from preflight.run.rollout.gate import Gate, Stage
+from preflight.run.rollout.turn import Turn
+from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.scheduling.offline_targets import connect_when_online
-from preflight.run.target.content import describe_content
 from preflight.run.target.custom_facts import collect_facts
+from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.health import evaluate_health
 from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
-from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.target_report import TargetReport
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
@@ -63,7 +63,7 @@ class TargetRun:
         self._name = plan.host.name
         self._report = TargetReport(plan, context)
         self.health = self._report.health
-        self._pending: list[TaskSpec] = []
+        self._turn: Turn | None = None  # in a rollout
 
     @property
     def counts(self) -> Counts:
@@ -74,17 +74,19 @@ class TargetRun:
         """Whether the target was refused, or failed, only because it differs from the review."""
         return self._report.has_unreviewed_change
 
-    async def run(self, slot: Slot, barriers: BarrierGroup) -> str:
+    async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the plan and return ok, failed, unreachable, refused or cancelled.
 
         The caller holds ``slot``. Cancel only through the run's control, so that the remaining
         tasks are reported.
         """
         self._report.started()
+        if gate is not None and self._plan.in_waves:
+            self._turn = Turn(self._plan, gate, slot, barriers)
         async with self._context.connection_scope(self._plan):
             if ending := await self._visit(slot, barriers, is_first=True):
                 return ending()
-        while await self._wait_for_wave(slot, barriers):
+        while self._turn and await self._unless_cancelled(self._turn.wait):
             if ending := await self._visit(slot, barriers, is_first=False):
                 return ending()
         return self.not_started(self._context.control.request_for(self._name))
@@ -99,8 +101,7 @@ class TargetRun:
                 connection.callback(report.emit_notices, target)
                 async with run.control.scope(self._name):
                     deadline = report.start + run.wait_for_targets_s
-                    admit = partial(self._admit, barriers)
-                    await connect_when_online(target, slot, deadline, run.emit, admit)
+                    await connect_when_online(target, slot, deadline, run.emit, self._admit)
                     scope = await self._build_scope(target)
             except Stopped as stop:
                 return partial(report.cancelled_early, stop.request)
@@ -114,7 +115,7 @@ class TargetRun:
     async def _take_steps(
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
     ) -> Ending | None:
-        plan, report = self._plan, self._report
+        plan, report, turn = self._plan, self._report, self._turn
         if refusal := await self._refusal(context):
             return refusal
 
@@ -132,21 +133,16 @@ class TargetRun:
             await self._run_pass(FailingPass(plan, context, cause))
             return report.completed
 
-        if plan.in_waves and is_first:
-            first = SilentPass(plan, context, rendered)
-            await first.run()
-            statuses = first.outcomes.statuses
-            self._pending = [t for t in plan.tasks if statuses[t.key] not in ("ok", "skipped")]
-            if first.is_up_to_date and await self._offer(context, barriers, is_in_order=True):
-                first.publish()
-                report.outcomes = first.outcomes
-                await self._evaluate_health(context, "after")
-                return report.completed
-            await self._evaluate_health(context, "before")
-        if plan.in_waves and not await self._offer(context, barriers):
+        if turn and is_first:
+            noting = replace(context, on_checked=turn.note_check)
+            return await self._check_first(
+                FirstCheck(plan, noting, rendered, barriers), context, turn
+            )
+        if turn and not await self._unless_cancelled(partial(turn.begin, context)):
             return None
 
-        tasks = ReportedPass(plan, context, rendered, review, slot, barriers)
+        asking = replace(context, on_checked=turn.ask) if turn else context
+        tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
         await self._run_pass(tasks)
 
         is_bundle = context.verify_folder is not None
@@ -170,28 +166,27 @@ class TargetRun:
         self._report.outcomes = tasks.outcomes  # they also count after an internal error
         await tasks.run()
 
-    async def _admit(self, barriers: BarrierGroup, stage: Stage) -> bool:
-        return not self._plan.in_waves or await barriers.admit(self._name, stage)
+    async def _check_first(
+        self, first: FirstCheck, context: TargetContext, turn: Turn
+    ) -> Ending | None:
+        """Finish a target that is up to date, and queue any other for its wave."""
+        await first.run()
+        if first.is_up_to_date and await turn.may_finish():
+            first.publish()
+            self._report.outcomes = first.outcomes
+            await self._evaluate_health(context, "after")
+            return self._report.completed
+        health = await self._evaluate_health(context, "before")
+        await turn.queue(first.context, first.outcomes.statuses, health)
+        return None
 
-    async def _offer(
-        self, context: TargetContext, barriers: BarrierGroup, *, is_in_order: bool = False
-    ) -> bool:
-        """Tell the rollout the target's content, and return whether the target may go on."""
-        with suppress(Stopped):
-            async with context.control.scope(self._name):
-                before = self.health.get("before")
-                content = await describe_content(self._plan, context, before, self._pending)
-                return await barriers.offer(self._name, replace(content, is_in_order=is_in_order))
-        return False
+    async def _admit(self, stage: Stage) -> bool:
+        return self._turn is None or await self._turn.admit(stage)
 
-    async def _wait_for_wave(self, slot: Slot, barriers: BarrierGroup) -> bool:
-        """Wait until the rollout calls the target. Return False after a halt or a cancel."""
+    async def _unless_cancelled(self, may_go_on: Callable[[], Awaitable[bool]]) -> bool:
         with suppress(Stopped):
             async with self._context.control.scope(self._name):
-                slot.release()
-                if await barriers.admit(self._name, "held"):
-                    await slot.reacquire()
-                    return await barriers.admit(self._name, "connect")
+                return await may_go_on()
         return False
 
     async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None:
@@ -236,7 +231,7 @@ class TargetRun:
         if difference := await health_difference(self._plan, context):
             return self._report.health_unknown(phase, difference)
         before = self.health.get("before")
-        health = await evaluate_health(self._plan, context, phase, before, self._pending)
+        health = await evaluate_health(self._plan, context, phase, before)
         return health and self._report.report_health(health)
 
     @asynccontextmanager

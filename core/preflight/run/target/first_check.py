@@ -1,0 +1,39 @@
+"""A rollout's first check: the silent pass, on all targets together."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from preflight.control import Stopped
+from preflight.events import Status
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import TaskSpec
+from preflight.run.context import TargetContext
+from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.run.scheduling.barriers import BarrierGroup
+from preflight.run.target.silent_pass import SilentPass
+from preflight.run.task.task_run import TaskRun
+
+
+class FirstCheck(SilentPass):
+    """Keeps to throttles, as ``check`` does."""
+
+    def __init__(
+        self,
+        plan: TargetPlan,
+        context: TargetContext,
+        rendered: dict[int, TaskInputs],
+        barriers: BarrierGroup,
+    ) -> None:
+        super().__init__(plan, context, rendered)
+        self._barriers = barriers
+
+    async def _perform(self, task_run: TaskRun, spec: TaskSpec, index: int) -> Status:
+        if not spec.throttle:
+            return await super()._perform(task_run, spec, index)
+        with suppress(Stopped):  # the task reports the cancel
+            async with self.context.control.scope(f"{self._name}/{spec.key}"):
+                await self._barriers.take_turn(self._name, spec.key, spec.throttle)
+        status = await super()._perform(task_run, spec, index)
+        self._barriers.end_turn(self._name, spec.key)
+        return status
