@@ -76,7 +76,7 @@ class RemoteTargetRun(TargetRun):
         """Run the target in a worker, serve its requests, and return its status."""
         send = self._assign(self)
         if send is None:
-            return self._finished("failed", message="no worker is left to run this target")
+            return self._report.finished("failed", message="no worker is left to run this target")
         send(Begin(target=self._name))
         unanswered: dict[int, asyncio.Task[None]] = {}  # by the id of the call
 
@@ -109,7 +109,7 @@ class RemoteTargetRun(TargetRun):
             return None
         send = self._assign(self)
         if send is None:
-            return self._health_unknown("soak", "no worker is left to run its health checks")
+            return self._report.health_unknown("soak", "no worker is left to run its health checks")
         earlier = self.health.get("soak")
         self._health_done, self._crash = asyncio.Event(), None
         send(CheckHealth(target=self._name, retries_connection=retries_connection))
@@ -172,12 +172,12 @@ class RemoteTargetRun(TargetRun):
             case TaskFinished():
                 self._running.pop(event.task, None)
                 self._ended.add(event.task)
-                self._outcomes.record(event.task, event.status, name=event.name)
+                self._report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
             case TargetFinished():
                 self._final_event = event
-                self._outcomes.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
+                self._report.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
                 self._calls.put_nowait(None)
             case _:
                 pass
@@ -195,7 +195,7 @@ class RemoteTargetRun(TargetRun):
         A worker that is cut off goes on for a while, so it may apply tasks that it never reports.
         """
         if self._health_done is not None:
-            self._health_unknown("soak", f"lost the worker ({exit_reason})")
+            self._report.health_unknown("soak", f"lost the worker ({exit_reason})")
             self.end_health_check()
             return
         state = self._context.state
@@ -231,5 +231,5 @@ class RemoteTargetRun(TargetRun):
             )
             self.handle_event(event)
             self._context.emit(event)
-        self._finished("failed", message=f"lost the worker ({exit_reason})")
+        self._report.finished("failed", message=f"lost the worker ({exit_reason})")
         self._calls.put_nowait(None)
