@@ -41,16 +41,6 @@ def test_assert_names_the_first_false_condition(site, command):
     assert "tasks 1 ok; exit 0" in site.run(command, "site.yml")
 
 
-def test_assert_explains_a_later_task_that_cannot_be_rendered(site):
-    site.playbook(
-        {"file": {"dest": str(site.folder / "first"), "content": "x"}},
-        {"assert": {"that": "size is defined", "fail_msg": "name the room"}},
-        {"debug": {"msg": "{{ size }}"}},
-    )
-    assert "name the room" in site.apply(code=1)
-    assert not (site.folder / "first").exists()
-
-
 @pytest.mark.parametrize("value", ["false", "", 0, None, [False]])
 def test_assert_never_passes_on_a_false_value(site, value):
     site.playbook({"assert": {"that": "ready"}}, vars={"ready": value})

@@ -94,3 +94,10 @@ def test_a_template_may_read_a_result(site):
     site.playbook(probe, {"file": {"dest": "conf", "content_template": "conf.j2"}})
     site.apply("-t", "b")
     assert site.read("conf") == "found"
+
+
+def test_an_assert_that_guards_the_variable_gives_its_advice(site):
+    guard = {"assert": {"that": "film is defined", "fail_msg": "choose a film"}}
+    site.playbook(FIRST, guard, USE)
+    assert "film is defined is false: choose a film" in site.apply(code=1)
+    assert (site.read("a"), site.read("b")) == (None, "new")
