@@ -8,7 +8,7 @@ from threading import Lock, Thread
 from time import monotonic
 
 from preflight_sdk.codec import Envelope, Raw, encode
-from preflight_sdk.context import wait_on
+from preflight_sdk.context import CleanupContext, wait_on
 from preflight_sdk.errors import (
     OP_FAILED,
     TOO_LARGE,
@@ -208,6 +208,7 @@ class Ops:
         self._pending: dict[int, _Pending] = {}
         self._abandoned: set[int] = set()
         self._last_id = 0
+        self._is_closed = False
 
     def request(
         self, method: str, params: dict[str, object], ctx: Context, timeout: float | None
@@ -246,6 +247,14 @@ class Ops:
             oldest = min(self._pending, default=None)
         return self._complete(oldest if op_id is None else op_id, failure)
 
+    def close(self) -> None:
+        """Cancel all present and future operations, even clean-up: no response can arrive."""
+        with self._mutex:
+            self._is_closed = True
+            turns = self._queue.copy()
+        for turn in turns:
+            turn.ctx.cancel()
+
     def _complete(self, op_id: object, outcome: Envelope | HandleError) -> bool:
         if type(op_id) is not int:  # True and 1.0 equal 1 but are not valid ids
             return False
@@ -278,7 +287,11 @@ class Ops:
 
     def exchange(self, method: str, params: dict[str, object], turn: Turn) -> dict[str, object]:
         """Send an operation within an acquired turn and return its result."""
+        if isinstance(turn.ctx, CleanupContext):
+            params = {**params, "cleanup": True}
         with self._mutex:
+            if self._is_closed:
+                raise Cancelled("the host has closed the connection")
             self._last_id += 1
             pending = self._pending[self._last_id] = _Pending(self._last_id, turn.wakeup)
         frame = {"jsonrpc": "2.0", "id": pending.id, "method": method, "params": params}

@@ -201,6 +201,10 @@ class Context:
                 self._wakeups.remove(wakeup)
 
 
+class CleanupContext(Context):
+    """The context of clean-up operations, which the call's cancel does not stop."""
+
+
 def wait_on(wakeup: Wakeup, seconds: float | None) -> bool:
     """Wait for an item in the queue. Return False on timeout; None waits forever."""
     try:

@@ -13,7 +13,7 @@ from os.path import abspath, expanduser
 from time import monotonic
 
 from preflight_sdk.codec import Raw
-from preflight_sdk.context import Context
+from preflight_sdk.context import CleanupContext, Context
 from preflight_sdk.errors import (
     Cancelled,
     CommandFailed,
@@ -59,7 +59,8 @@ class Handle:
     """Access to the target for the duration of one call or batch item.
 
     Operations run one at a time; other threads wait. Each accepts a ``timeout`` in seconds. After
-    cancellation, operations raise Cancelled immediately and start nothing.
+    cancellation, operations raise Cancelled and start nothing, unless they are clean-up: in a
+    ``finally`` block, or while Cancelled is being handled.
     """
 
     def __init__(
@@ -68,6 +69,7 @@ class Handle:
         self._port = port
         self._index = index
         self._ctx = ctx
+        self._cleanup_ctx = CleanupContext(ctx.version, ctx.capabilities)
         self._ended = False
         self._info = info
         self._progress: tuple[object, float] = None, 0.0
@@ -127,7 +129,7 @@ class Handle:
         self._require_open()
         if isinstance(data, str):
             raise TypeError("put_file takes bytes, not text: pass text.encode()")
-        upload(self._port, fspath(path), data, self._ctx, timeout)
+        upload(self._port, fspath(path), data, self._operation_ctx(), timeout)
 
     def put_folder(
         self,
@@ -170,7 +172,7 @@ class Handle:
         content.
         """
         self._require_open()
-        return download(self._port, fspath(path), self._ctx, timeout, into)
+        return download(self._port, fspath(path), self._operation_ctx(), timeout, into)
 
     def get_optional_file(
         self, path: str | PathLike[str], *, timeout: float | None = None
@@ -262,7 +264,7 @@ class Handle:
         It is cheap to call. ``total`` is 0 if unknown. Raises Cancelled as ``output`` does.
         """
         self._require_open()
-        self._ctx.raise_if_unnoticed()
+        self._operation_ctx().raise_if_unnoticed()
         done, total, now = max(0, int(done)), max(0, int(total or 0)), monotonic()
         step = (done * 1000 // total if total else 0), total, unit
         last_step, last_time = self._progress
@@ -272,16 +274,14 @@ class Handle:
             self._progress = step, now
             self._port.progress(done, total, str(unit))
 
-    def run_cleanup(self, script: str, *, timeout: float = 0.75) -> bool:
-        """Try to run a script even after cancellation. Return whether it exited with 0.
+    def run_cleanup(self, script: str, *, timeout: float = 10.0) -> bool:
+        """Run a script that a cancel does not stop. Return whether it exited with 0.
 
-        A host may reject every operation of a cancelled call, and preflight-tui does. Leftovers
-        must therefore be harmless and be removed by the next apply.
+        It is still stopped at the end of the grace period, and by a kill.
         """
         self._require_open()
-        cleanup_ctx = Context(self._ctx.version, self._ctx.capabilities)
         try:
-            wire = self._port.request("run_command", {"script": script}, cleanup_ctx, timeout)
+            wire = self._port.request("run_command", {"script": script}, self._cleanup_ctx, timeout)
         except (HandleError, Cancelled):
             return False
         return wire.get("exit_code", 0) == 0
@@ -293,7 +293,7 @@ class Handle:
         handler has not yet seen a cancellation; after that, cleanup output is sent normally.
         """
         self._require_open()
-        self._ctx.raise_if_unnoticed()
+        self._operation_ctx().raise_if_unnoticed()
         _require_text("output", text)
         for line in text.replace("\r\n", "\n").removesuffix("\n").split("\n"):
             self._port.output(line, self._index if item is None else item.index)
@@ -301,12 +301,21 @@ class Handle:
     def end(self) -> None:
         """Close the handle once its call has finished."""
         self._ended = True
+        self._cleanup_ctx.cancel()
+
+    def _operation_ctx(self) -> Context:
+        """Return the context whose cancellation stops an operation that begins now."""
+        if not self._ctx.is_set:
+            return self._ctx
+        from preflight_sdk.cleanup import is_cleaning_up  # most processes never need it
+
+        return self._cleanup_ctx if is_cleaning_up() else self._ctx
 
     def _request(
         self, method: str, params: dict[str, object], timeout: float | None
     ) -> dict[str, object]:
         self._require_open()
-        return self._port.request(method, params, self._ctx, timeout)
+        return self._port.request(method, params, self._operation_ctx(), timeout)
 
     def _require_open(self) -> None:
         if self._ended:

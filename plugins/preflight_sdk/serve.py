@@ -158,6 +158,7 @@ class Session:
         if self._pending_handshake is not None:
             self._pending_handshake()
         self.interrupt()
+        self.ops.close()
 
     def interrupt(self) -> None:
         """Cancel all calls, after SIGTERM or the loss of the host."""

@@ -119,7 +119,7 @@ class _Port:
             self._stop_if_killed()
         if number == self._plan.cancel_at:
             self._ctx.cancel()
-            self._ctx.raise_if_cancelled()
+            ctx.raise_if_cancelled()
         result = self._target.do(op)
         if number == self._plan.cancel_after:
             self._ctx.cancel()
@@ -151,8 +151,8 @@ class _FaultPlan:
 class Harness:
     """Run a plugin in this process against an in-memory target.
 
-    ``allow_cleanup`` decides whether ``run_cleanup`` reaches the target after cancellation, which
-    differs between hosts. ``become`` is the task's account. A harness is one run, with a temporary
+    ``allow_cleanup=False`` refuses the clean-up of a cancelled call, as preflight-tui did before
+    version 0.6.0. ``become`` is the task's account. A harness is one run, with a temporary
     ``cache_dir``; give two the same one to test a later run.
     """
 
@@ -164,7 +164,7 @@ class Harness:
         info: TargetInfo = POSIX,
         capabilities: Iterable[str] = (),
         config: Params | None = None,
-        allow_cleanup: bool = False,
+        allow_cleanup: bool = True,
         become: str = "",
         cache_dir: str | PathLike[str] | None = None,
     ) -> None:

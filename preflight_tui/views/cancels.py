@@ -12,6 +12,7 @@ from preflight.events import (
     CancelRequested,
     CancelSent,
     PluginCancelReceived,
+    PluginCleanup,
     PluginStopped,
     TargetOpCancelled,
     TaskFinished,
@@ -115,6 +116,10 @@ class Cancels:
         """Record that the plugin cancelled one of its own target operations."""
         self._add_step(event.target, event.task, event.ts, f"plugin cancels its {plain(event.op)}")
 
+    def cleanup(self, event: PluginCleanup) -> None:
+        """Record an operation of the plugin's clean-up."""
+        self._add_step(event.target, event.task, event.ts, cleanup_text(event))
+
     def target_op(self, event: TargetOpCancelled) -> None:
         """Record that a process on the target was stopped."""
         duration = format_duration(event.elapsed_ms / 1000)
@@ -207,6 +212,12 @@ class Cancels:
     def _set_cell_state(self, row: CancelRow, state: State) -> None:
         self.changed = True
         self._grid.set_state(self._grid.row_of(row.target), self._grid.column_of(row.task), state)
+
+
+def cleanup_text(event: PluginCleanup) -> str:
+    """Describe an operation of a clean-up. The outcome comes first, as the line may be cut."""
+    subject = event.subject if event.op == "run_command" else f"{event.op} {event.subject}"
+    return plain(f"cleanup ({event.error or 'ok'}): {subject}")
 
 
 def survivors_text(event: TargetOpCancelled) -> str:

@@ -20,6 +20,7 @@ from preflight.events import (
     ItemFinished,
     PlanRefused,
     PluginCancelReceived,
+    PluginCleanup,
     PluginFailed,
     PluginSpawned,
     PluginStderr,
@@ -37,7 +38,7 @@ from preflight.events import (
     decode,
     status_word,
 )
-from preflight_tui.views.cancels import survivors_text
+from preflight_tui.views.cancels import cleanup_text, survivors_text
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.diff import not_named_in
@@ -101,7 +102,13 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
         case TaskFinished():
             result, *details = _result_lines(event, dry_run)
             return [LogRow(ts, "result", result), *(LogRow(ts, "", line) for line in details)]
-        case CancelRequested() | CancelSent() | PluginCancelReceived() | TargetOpCancelled():
+        case (
+            CancelRequested()
+            | CancelSent()
+            | PluginCancelReceived()
+            | PluginCleanup()
+            | TargetOpCancelled()
+        ):
             return [LogRow(ts, "cancel", _cancel_text(event))]
         case CancelFinished():
             duration = format_duration(event.elapsed_ms / 1000)
@@ -169,7 +176,7 @@ def _result_lines(event: TaskFinished, dry_run: bool) -> list[str]:
 
 
 def _cancel_text(
-    event: CancelRequested | CancelSent | PluginCancelReceived | TargetOpCancelled,
+    event: CancelRequested | CancelSent | PluginCancelReceived | PluginCleanup | TargetOpCancelled,
 ) -> str:
     match event:
         case CancelRequested():
@@ -180,6 +187,8 @@ def _cancel_text(
             return f"sent to {event.plugin} ({channel}), {grace} to respond"
         case PluginCancelReceived():
             return f"{event.plugin} cancels its {event.op} (op {event.op_id})"
+        case PluginCleanup():
+            return cleanup_text(event)
         case TargetOpCancelled():
             duration = format_duration(event.elapsed_ms / 1000)
             subject = f"{event.op} pid {event.pid}" if event.pid else event.op

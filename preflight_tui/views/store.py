@@ -15,6 +15,7 @@ from preflight.events import (
     HealthStarted,
     PlanRefused,
     PluginCancelReceived,
+    PluginCleanup,
     PluginCommand,
     PluginFailed,
     PluginReady,
@@ -253,6 +254,8 @@ class Store:
                 self.wire.cancel_sent(event)
             case PluginCancelReceived():
                 self.cancels.plugin_received(event)
+            case PluginCleanup():
+                self.cancels.cleanup(event)
             case TargetOpCancelled():
                 self.cancels.target_op(event)
             case CancelFinished():

@@ -20,6 +20,7 @@ from preflight.events import Stream
 from preflight.interfaces.target import KillReport, Target
 from preflight.project.templating.references import KNOWN_KEYS
 from preflight.targets.posix import shell as posix_shell
+from tests.support.locking_plugin import assert_cleans_up
 from tests.support.processes import (
     LineCollector,
     cancel_when_ready,
@@ -511,3 +512,8 @@ async def test_cancel_stops_a_get(file_target: TargetFixture) -> None:
         assert (await target.exec("echo on")).text == "on\n"
         assert sink.size == size
     assert os.listdir(file_target.folder) == ["f"]
+
+
+async def test_plugin_cleans_up_after_a_cancel(exec_target: TargetFixture, tmp_path) -> None:
+    async with entered(exec_target) as target:
+        await assert_cleans_up(target, tmp_path, exec_target.folder)

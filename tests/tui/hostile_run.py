@@ -24,6 +24,7 @@ from preflight.events import (
     PlannedTask,
     PlanRefused,
     PluginCancelReceived,
+    PluginCleanup,
     PluginFailed,
     PluginFile,
     PluginPlace,
@@ -168,6 +169,11 @@ def _beginning() -> list[Event]:
         _at(1, TaskStarted(name=bad("task2"), module=PLUGIN, index=1, phase="apply"), TWO),
         _at(1, CancelRequested(path=f"{TWO}/{_TASKS[1].key}", by="operator"), TWO),
         _at(1, CancelSent(plugin=PLUGIN, request_id=5, method=bad("asked"), grace_ms=2000), TWO),
+        _at(
+            1,
+            PluginCleanup(plugin=PLUGIN, op=bad("handleop"), subject=bad("7"), error=bad("7")),
+            TWO,
+        ),
         _at(1, PluginCancelReceived(plugin=PLUGIN, op_id=bad("7"), op=bad("handleop")), TWO),
         _at(1, TargetOpCancelled(op=bad("op"), pid=9, how=bad("ended"), elapsed_ms=5), TWO),
     ]

@@ -718,6 +718,18 @@ class PluginCancelReceived(Event, frozen=True, kw_only=True, tag="plugin_cancel_
     op: str
 
 
+class PluginCleanup(Event, frozen=True, kw_only=True, tag="plugin_cleanup"):
+    """An operation that a plugin began after a cancel has ended.
+
+    ``subject`` is its path or the start of its script. ``error`` is empty if it succeeded.
+    """
+
+    plugin: str
+    op: str
+    subject: str
+    error: str = ""
+
+
 class TargetOpCancelled(Event, frozen=True, kw_only=True, tag="target_op_cancelled"):
     """A process on the target was stopped.
 
@@ -774,6 +786,7 @@ AnyEvent: TypeAlias = (
     | CancelRequested
     | CancelSent
     | PluginCancelReceived
+    | PluginCleanup
     | TargetOpCancelled
     | CancelFinished
     | Diagnostic

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
 
-from preflight.events import Event, PluginCommand, PluginUsage
+from preflight.events import Event, PluginCleanup, PluginCommand, PluginUsage
 from preflight.events.masking import truncate
 from preflight.interfaces.module import TaskContext
 
@@ -46,6 +46,19 @@ class Activity:
             self._timer = None
             self._emit(PluginUsage(target=self._target, plugin=self._plugin, used=dict(self._used)))
             self._used.clear()
+
+    def cleanup(self, ctx: TaskContext, op: str, subject: str, error: str) -> None:
+        """Report the end of an operation that began after the cancel."""
+        ctx.emit(
+            PluginCleanup(
+                target=self._target,
+                task=ctx.task,
+                plugin=self._plugin,
+                op=op,
+                subject=_summarize(ctx.mask(subject)),
+                error=error,
+            )
+        )
 
     @contextmanager
     def command(self, script: str, ctx: TaskContext) -> Generator[None]:

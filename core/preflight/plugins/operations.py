@@ -6,6 +6,7 @@ import asyncio
 import re
 import tempfile
 from collections.abc import Awaitable, Callable, Collection
+from functools import partial
 from typing import IO, Protocol, TypeVar
 
 import msgspec
@@ -13,6 +14,7 @@ import msgspec
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
+from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
 from preflight.plugins.files import NOT_FOUND, copy_source, failure_kind, put_folder_elevated
 from preflight.plugins.protocol import (
@@ -75,8 +77,9 @@ class _SendError(Protocol):
 class _Op:
     """A running or queued operation, which can be cancelled even before its task starts."""
 
-    def __init__(self, request: Request, ctx: TaskContext) -> None:
+    def __init__(self, request: Request, ctx: TaskContext, *, is_cleanup: bool) -> None:
         self.request = request
+        self.is_cleanup = is_cleanup
         self.ctx = ctx
         self.task: asyncio.Task[None] | None = None
         self.started = False
@@ -99,7 +102,8 @@ class OperationServer:
     """The server for one session's handle operations.
 
     Operations are queued and run for the currently bound call. They are rejected if no call is
-    bound or that call was cancelled.
+    bound. Those that follow the call's cancel are its clean-up. A plugin that lets its pending
+    operation run on has ignored the cancel, and gets only those that it marks as clean-up.
     """
 
     def __init__(
@@ -126,6 +130,7 @@ class OperationServer:
         self._bytes = 0
         self._ctx: TaskContext | None = None
         self._cancel_sent = False
+        self._ignores_cancel = False
         self._deferred: list[Request] = []
 
     @property
@@ -152,9 +157,15 @@ class OperationServer:
         continue with its next item.
         """
         self._cancel_sent = True
+        self._ignores_cancel = bool(self.awaited)  # until it cancels an operation
         deferred, self._deferred = self._deferred, []
         for request in deferred:
             self._reject_cancelled(request)
+
+    def _may_clean_up(self, request: Request, ctx: TaskContext) -> bool:
+        if ctx.scope.kill.is_set():
+            return False
+        return cleanup.is_marked(request) or (self._cancel_sent and not self._ignores_cancel)
 
     def _reject_cancelled(self, request: Request) -> None:
         if self._cancel_sent:
@@ -171,7 +182,7 @@ class OperationServer:
             self._send_error(
                 request.id, OP_FAILED, f"{request.method}: no check or apply is running"
             )
-        elif self._ctx.scope.request is not None:
+        elif self._ctx.scope.request is not None and not self._may_clean_up(request, self._ctx):
             self._reject_cancelled(request)
         elif self._ctx.target.info.runtime_kind == NO_SHELL:
             message = "the target is a device without a shell (transport: none)"
@@ -182,7 +193,7 @@ class OperationServer:
             message = f"{len(self._ops)} operations of {self._bytes} bytes are already queued"
             self._send_error(request.id, OP_FAILED, f"{request.method}: {message}")
         else:
-            op = _Op(request, self._ctx)
+            op = _Op(request, self._ctx, is_cleanup=self._ctx.scope.request is not None)
             self._ops.append(op)
             self._bytes += op.size
             op.task = self._group.create_task(self._serve(op), name=f"op {request.id}")
@@ -199,6 +210,7 @@ class OperationServer:
 
         Return its method, or an empty string if the id is unknown, finished or already cancelled.
         """
+        self._ignores_cancel = False
         op = next((op for op in self._ops if op.request.id == id and not op.done), None)
         return op.request.method if op is not None and op.cancel() else ""
 
@@ -221,10 +233,13 @@ class OperationServer:
             if op.cancelled:
                 raise asyncio.CancelledError
             async with self._lock:
-                if op.ctx.scope.request is not None:
+                if op.ctx.scope.request is not None and not (
+                    op.is_cleanup or cleanup.is_marked(request)
+                ):
                     return self._reject_cancelled(request)
                 # Hold the lock until the response is written, so unread responses cannot pile up.
-                result = await self._run(request, op.ctx)
+                run = self._run if op.ctx.scope.request is None else self._run_cleanup
+                result = await run(request, op.ctx)
                 op.done = True
                 await self._send_result(request.id, result)
         except RpcError as exc:
@@ -244,6 +259,12 @@ class OperationServer:
         finally:
             self._ops.remove(op)
             self._bytes -= op.size
+
+    async def _run_cleanup(self, request: Request, ctx: TaskContext) -> bytes:
+        if not cleanup.is_marked(request):
+            await asyncio.sleep(timeouts.WITHDRAW_S)
+        report = partial(self._activity.cleanup, ctx, request.method)
+        return await cleanup.reported(request, self._run(request, ctx), report)
 
     async def _run(self, request: Request, ctx: TaskContext) -> bytes:
         kind = METHODS[request.method]

@@ -6,6 +6,12 @@ SLOW_START_S = 5.0
 CANCEL_WRITE_S = 0.25
 """The time to write a cancel, after which the plugin gets a signal instead."""
 
+WITHDRAW_S = 0.05
+"""The delay of an operation after a cancel, unless it is marked as clean-up.
+
+It may be the next step of the job, which the plugin cancels as soon as it has sent it.
+"""
+
 EXIT_S = 1.0
 """The time for a process to exit after its connection closes."""
 

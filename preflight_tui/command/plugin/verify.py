@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import sys
 from argparse import ArgumentParser, Namespace
+from collections.abc import Mapping
 from contextlib import ExitStack
+from functools import cached_property
 from pathlib import Path
+from typing import cast
 
 import msgspec
 
-from preflight.engine.queries import resolve_hosts
 from preflight.errors import ConfigError, PreflightError
+from preflight.events.masking import Secrets
 from preflight.plugins.discovery import PREFIX
 from preflight.plugins.exec_errors import not_executable_reason
 from preflight.plugins.verify.driver import kill_all
@@ -20,8 +23,17 @@ from preflight.plugins.verify.report import all_passed, as_data, as_junit, as_te
 from preflight.plugins.verify.runner import Verdict
 from preflight.plugins.verify.runner import verify as run_kit
 from preflight.plugins.verify.scenarios import SCENARIOS
-from preflight.plugins.verify.targets import Answer, KitTarget, LocalTarget, MemoryTarget
-from preflight.project.inventory.loader import find_project
+from preflight.plugins.verify.targets import (
+    Answer,
+    InitialFile,
+    KitTarget,
+    LocalTarget,
+    MemoryTarget,
+)
+from preflight.project.inventory.loader import Project, find_project, select
+from preflight.project.templating.scope import REFERENCE
+from preflight.secrets.hosts import resolve_credentials
+from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.targets import make_target
 from preflight_tui.command.plugin.common import (
     install_dependencies,
@@ -55,7 +67,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="the plugin's config (default: generated from its schema)",
     )
     parser.add_argument(
-        "--answers", metavar="FILE|JSON", help="script results for the in-memory target"
+        "--answers", metavar="FILE|JSON", help="files and script results for the in-memory target"
     )
     parser.add_argument(
         "--local", action="store_true", help="let the plugin make real changes on the controller"
@@ -87,22 +99,27 @@ def run(args: Namespace) -> int:
         hint = "" if "chmod" in problem else f"; expected a plugin such as plugins/{PREFIX}NAME"
         raise ConfigError(f"{argument}: {problem}{hint}")
     command, environment = install_dependencies(plugin)
+    params, config = load_object("--params", args.params), load_object("--config", args.config)
+    secrets = _ProjectSecrets(args)
+    if args.target or args.local:  # the in-memory target needs no key, as in CI
+        params, config = params and secrets.resolve(params), config and secrets.resolve(config)
     subject = Subject(
         command=command,
         name=path.name.removeprefix(PREFIX) if path.name.startswith(PREFIX) else "",
         environment=environment,
-        params=load_object("--params", args.params),
-        config=load_object("--config", args.config),
+        params=params,
+        config=config,
     )
     interrupt_on_termination()
     progress = _Progress(enabled=args.output is None and sys.stderr.isatty())
     try:
         with ExitStack() as stack:
-            subject = msgspec.structs.replace(subject, target=_target(args, stack))
+            subject = msgspec.structs.replace(subject, target=_target(args, secrets, stack))
             verdicts = run_kit(subject, SCENARIOS, on_verdict=progress.add)
     finally:
         kill_all()
         progress.end()
+    verdicts = [secrets.mask(verdict) for verdict in verdicts]
     match args.output:
         case "json":
             print_json(as_data(verdicts))
@@ -113,6 +130,47 @@ def run(args: Namespace) -> int:
                 print(plain(line))
     untested = args.strict and untested_reason(verdicts)
     return 1 if untested or not all_passed(verdicts) else 0
+
+
+class _ProjectSecrets:
+    """Resolves ``secret:NAME`` and hides the values. The project is loaded only when needed."""
+
+    def __init__(self, args: Namespace) -> None:
+        self._args = args
+        self._decrypted = Secrets()
+
+    @cached_property
+    def project(self) -> Project:
+        return find_project(Path.cwd())
+
+    @cached_property
+    def vault(self) -> Vault:
+        ask, identity = make_prompter(self._args), pop_identity_variable()
+        vault = Vault(self.project.secrets, self.project.folder, ask=ask, identity=identity)
+        vault.mask_with(self._decrypted.add)
+        return vault
+
+    def resolve(self, values: Mapping[str, object]) -> dict[str, object]:
+        """Replace the references at any depth. Binary secrets become base64, as in a run."""
+        return {name: self._resolve(value) for name, value in values.items()}
+
+    def _resolve(self, value: object) -> object:
+        match value:
+            case dict():
+                return self.resolve(cast("dict[str, object]", value))
+            case list():
+                return [self._resolve(item) for item in cast("list[object]", value)]
+            case str() if value.startswith(REFERENCE):
+                secret = self.vault.value(value.removeprefix(REFERENCE))
+                return value if secret is None else msgspec.to_builtins(secret)
+            case _:
+                return value
+
+    def mask(self, verdict: Verdict) -> Verdict:
+        frames = [self._decrypted.mask(frame) for frame in verdict.frames]
+        return msgspec.structs.replace(
+            verdict, seen=self._decrypted.mask(verdict.seen), frames=frames
+        )
 
 
 class _Progress:
@@ -145,22 +203,23 @@ class _Progress:
         self._width = len(text)
 
 
-def _inventory_target(args: Namespace, stack: ExitStack) -> KitTarget:
+def _inventory_target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitTarget:
     if args.local or args.answers is not None:
         raise ConfigError("-t names the target: leave out --local and --answers")
-    hosts = resolve_hosts(find_project(Path.cwd()), args.target, make_prompter(args))
+    hosts = select(secrets.project, args.target)
     if len(hosts) != 1:
         raise ConfigError(f"-t selects {len(hosts)} targets: name one")
+    host = resolve_credentials(hosts[0], secrets.vault.find)
     try:
-        target = make_target(hosts[0])
+        target = make_target(host)
         return stack.enter_context(connected(target, args.reset or "", args.look or ""))
     except PreflightError as exc:
         raise ConfigError(f"{hosts[0].name}: {exc.message}") from exc
 
 
-def _target(args: Namespace, stack: ExitStack) -> KitTarget:
+def _target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitTarget:
     if args.target:
-        return _inventory_target(args, stack)
+        return _inventory_target(args, secrets, stack)
     if args.local:
         if args.answers is not None:
             raise ConfigError("--answers applies to the in-memory target, not to --local")
@@ -172,7 +231,9 @@ def _target(args: Namespace, stack: ExitStack) -> KitTarget:
     if args.answers is None:
         return MemoryTarget()
     try:
-        argument = load_argument("--answers", args.answers)
-        return MemoryTarget(answers=msgspec.convert(argument, list[Answer]))
+        entries = msgspec.convert(load_argument("--answers", args.answers), list[dict[str, object]])
+        files = [msgspec.convert(entry, InitialFile) for entry in entries if "path" in entry]
+        answers = [msgspec.convert(entry, Answer) for entry in entries if "path" not in entry]
+        return MemoryTarget({file.path: file.content.encode() for file in files}, answers)
     except msgspec.ValidationError as exc:
         raise ConfigError(f"--answers: {exc}") from exc

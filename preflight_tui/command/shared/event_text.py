@@ -26,6 +26,7 @@ from preflight.events import (
     ItemFinished,
     Outlook,
     PlanRefused,
+    PluginCleanup,
     PluginCommand,
     PluginStderr,
     PluginStopped,
@@ -490,6 +491,10 @@ class TextView:
                 grace = f"{event.grace_ms / 1000:g} s grace period"
                 message = f"cancel sent to {event.plugin} for {event.method} id {event.request_id}"
                 self._write_event(event, f"{message}, {grace}{via}")
+            case PluginCleanup():
+                from preflight_tui.views.cancels import cleanup_text  # slow import
+
+                self._write_event(event, cleanup_text(event))
             case TargetOpCancelled():
                 from preflight_tui.views.cancels import survivors_text  # slow import
 

@@ -115,7 +115,7 @@ def test_passes_verify(like_go: Path, tmp_path: Path) -> None:
     )
     reported = json.loads(completed.out)
     assert [verdict for verdict in reported["requirements"] if verdict["status"] == "failed"] == []
-    assert reported["passed"] == 34
+    assert reported["passed"] == 35
 
 
 def test_interrupt_stops_the_plugin(like_go: Path, tmp_path: Path) -> None:

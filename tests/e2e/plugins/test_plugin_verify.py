@@ -18,6 +18,7 @@ from preflight.plugins.verify.requirements import REQUIREMENTS
 from preflight.plugins.verify.scenarios import SCENARIOS
 from tests.support.command import HEADLESS, PLUGINS, environment, gone, preflight
 from tests.support.faulty_plugin import PARAMS, SHEBANG, Schema, write_faulty_plugin
+from tests.support.locking_plugin import write_locking_plugin
 from tests.support.preloaded import PreloadedProcess
 from tests.support.waiting import TIMEOUT_S, wait_until
 
@@ -327,3 +328,31 @@ def test_signal_stops_verify_and_the_plugin(number: signal.Signals, tmp_path: Pa
             wait_until(lambda: gone([int(pid_file.read_text())]))
         finally:
             command.kill()
+
+
+@pytest.mark.slow
+def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
+    files = json.dumps([{"path": "/new", "content": "film"}])
+    params = {"work": "rm /new", "done": "/done", "note": "/note", "unlock": "mv /note /done"}
+    arguments = "--params", json.dumps(params), "--answers", files, "--output", "json"
+    completed = verify(tmp_path, write_locking_plugin(tmp_path), *arguments)
+    verdicts = {verdict["id"]: verdict for verdict in json.loads(completed.stdout)["requirements"]}
+    assert verdicts["V2-CO-02"]["status"] == "passed"
+    assert verdicts["V2-CO-03"]["status"] == "failed"
+    assert "/new" in verdicts["V2-CO-03"]["seen"]
+
+
+@pytest.mark.slow
+def test_real_target_gets_secrets_and_the_report_hides_them(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}\n")
+    (tmp_path / "plain").write_text(f"touch {tmp_path}/hunter2 # {'padding ' * 60}.")
+    for command in ("identity generate --out key", "encrypt pdu --identity key --from-file plain"):
+        outcome = preflight(tmp_path, "secret", *command.split())
+        assert outcome.code == 0, outcome.err
+    params = {"work": "secret:pdu", "done": f"{tmp_path}/done"}  # it fails for lack of the others
+    plugin = write_locking_plugin(tmp_path)
+    arguments = "-t", "a", "--params", json.dumps(params), "--output", "json"
+    completed = verify(tmp_path, plugin, *arguments)
+    assert (tmp_path / "hunter2").exists()
+    assert "******" in completed.stdout
+    assert "hunter2" not in completed.stdout + completed.stderr

@@ -10,6 +10,7 @@ import pytest
 from preflight.control import bind_kill_event
 from preflight.interfaces.target import UNCONFIRMED, KillReport, Script
 from preflight.targets.windows import scripts
+from tests.support.locking_plugin import assert_cleans_up
 from tests.support.processes import (
     LineCollector,
     cancel_when_ready,
@@ -192,3 +193,7 @@ async def test_frozen_agent_does_not_block_disconnecting(tmp_path, transport, mo
             await freeze(pid)
     finally:
         kill_and_wait(*machine.processes())
+
+
+async def test_plugin_cleans_up_after_a_cancel(target, machine, tmp_path):
+    await assert_cleans_up(target, tmp_path, f"{machine.drive}/ProgramData", sh)

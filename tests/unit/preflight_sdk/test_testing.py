@@ -68,7 +68,7 @@ def test_target_info_can_be_chosen() -> None:
 
 @pytest.mark.parametrize("number", [1, 2, 3])
 def test_cancel_at_an_op_ends_the_call_and_the_op_has_no_effect(number: int) -> None:
-    harness = Harness(Copy, target())
+    harness = Harness(Copy, target(), allow_cleanup=False)
     outcome = harness.apply(cancel_at=number)
     assert outcome.cancelled
     assert outcome.result is None
@@ -78,7 +78,7 @@ def test_cancel_at_an_op_ends_the_call_and_the_op_has_no_effect(number: int) -> 
 
 
 def test_cancel_after_an_op_leaves_its_effect() -> None:
-    harness = Harness(Copy, target())
+    harness = Harness(Copy, target(), allow_cleanup=False)
     outcome = harness.apply(cancel_after=2)
     assert outcome.cancelled
     assert len(outcome.ops) == 2

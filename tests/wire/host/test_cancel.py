@@ -18,6 +18,7 @@ from preflight.events import (
     Diagnostic,
     Event,
     PluginCancelReceived,
+    PluginCleanup,
     PluginReady,
     PluginSpawned,
     PluginStopped,
@@ -416,13 +417,16 @@ async def test_operation_that_is_queued_can_be_cancelled_at_once(tmp_path: Path)
 
 
 @in_loop
-async def test_operation_of_a_cancelled_call_starts_nothing(tmp_path: Path) -> None:
-    late = request(7, "run_command", script=f"touch {tmp_path}/started")
+async def test_cleanup_of_an_idle_plugin_runs_until_the_grace_ends(tmp_path: Path) -> None:
+    # As in Go: the next step is withdrawn, and then the deferred calls run.
+    withdrawn = request(5, "run_command", script=f"touch {tmp_path}/started") + cancel_frame(5)
+    hangs, pids = blocking_command(tmp_path)
     plugin = write_fake_plugin(
         tmp_path,
         *after_handshake(
             *(read(), write(output("started")), until(b'"cancel"')),
-            *(write(late), until(b'"id":7'), write(CANCELLED_2), read(), write(R3), read()),
+            *(write(request(4, "run_command", script="true")), until(b'"id":4')),
+            *(write(withdrawn), until(b'"id":5'), write(hangs), sleep(60)),
         ),
     )
     harness = PluginHarness()
@@ -430,6 +434,54 @@ async def test_operation_of_a_cancelled_call_starts_nothing(tmp_path: Path) -> N
         calling = asyncio.ensure_future(harness.check(plugin))
         await harness.wait_line("started")
         harness.control.cancel("box/one", "operator")
+        command_pids = await wait_for_pids(pids)
+        await advance_clock(harness.settings.cancel_grace)
+        assert (await stopped(harness, calling)).outcome == "killed"
+        assert not any(is_alive(pid) for pid in command_pids)
+    assert [event.error for event in harness.of(PluginCleanup)] == ["", "stopped"]
+    assert not (tmp_path / "started").exists()
+
+
+@in_loop
+async def test_plugin_that_cancels_its_operation_may_clean_up(tmp_path: Path) -> None:
+    work, pids = blocking_command(tmp_path)
+    deferred = request(8, "run_command", script=f"rm {pids}")
+    plugin = write_fake_plugin(
+        tmp_path,
+        *after_handshake(
+            *(read(), write(work), until(b'"cancel"'), write(cancel_frame(7)), until(b'"id":7')),
+            *(write(deferred), until(b'"id":8'), write(answer(2, error="context canceled")), eof()),
+        ),
+    )
+    harness = PluginHarness()
+    async with harness.open():
+        calling = asyncio.ensure_future(harness.apply(plugin))
+        await wait_for_pids(pids)
+        harness.control.cancel("box/one", "operator")
+        assert (await stopped(harness, calling)).outcome == "answered"
+    assert not pids.exists()
+
+
+@in_loop
+async def test_plugin_that_ignores_the_cancel_starts_nothing(tmp_path: Path) -> None:
+    first = request(
+        6, "run_command", script=f"cd {tmp_path}; touch on; until [ -e go ]; do sleep 0.02; done"
+    )
+    late = request(7, "run_command", script=f"touch {tmp_path}/started")
+    plugin = write_fake_plugin(
+        tmp_path,
+        *after_handshake(
+            *(read(), write(first), until(b'"id":6')),
+            *(write(late), until(b'"id":7'), write(CANCELLED_2), read(), write(R3), read()),
+        ),
+    )
+    harness = PluginHarness()
+    async with harness.open():
+        calling = asyncio.ensure_future(harness.check(plugin))
+        await eventually((tmp_path / "on").exists)
+        harness.control.cancel("box/one", "operator")
+        await harness.wait_for(CancelSent)
+        (tmp_path / "go").touch()
         assert (await stopped(harness, calling)).outcome == "answered"
         await harness.check(plugin, "two")
     (refusal,) = [line for line in plugin.lines if line.get("id") == 7]

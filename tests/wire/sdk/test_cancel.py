@@ -241,7 +241,7 @@ def test_clean_up_script_is_sent_though_the_call_was_cancelled(spawn: Spawn) -> 
         start_call(host, key)
         host.cancel(key)
         op = host.frame()
-        assert op["params"] == {"script": "rm -f /x"}
+        assert op["params"] == {"script": "rm -f /x", "cleanup": True}
         host.finish_command(op, exit_code=0 if answered else 1)
         assert host.frame()["params"] == {"line": str(answered)}
         assert_cancelled(host, key)

@@ -80,7 +80,7 @@ class FrameLog:
     def add(self, arrow: str, data: bytes) -> None:
         """Record a sent or received frame."""
         text = data[:_SHOWN_BYTES].rstrip(b"\n").decode("utf-8", "replace")
-        more = f" … {len(data)} bytes" if len(data) > _SHOWN_BYTES else ""
+        more = f"… {len(data)} bytes" if len(data) > _SHOWN_BYTES else ""
         self._frames.append(f"{arrow} {text}{more}")
 
 
@@ -175,7 +175,8 @@ class Conversation:
         self.abandoned: set[object] = set()  # operations that the plugin has cancelled
         self.progress: list[Frame] = []
         self.task_progress: list[Frame] = []
-        self.rejects_operations = False  # reject operations while a call is being cancelled
+        self.rejects_operations = False  # while the plugin ignores a cancel
+        self.served_count = 0
         self._target = target
         self._monitor = monitor
         self._limit = limit
@@ -286,9 +287,10 @@ class Conversation:
 
     def serve(self, op: Frame) -> None:
         """Perform an operation on the target and respond to it."""
-        if self.rejects_operations:
+        if self.rejects_operations and not is_cleanup(op):
             self.send_error(op, -32000, "its call was cancelled")
             return
+        self.served_count += 1
         try:
             result = self._target.perform(str(op["method"]), members(op.get("params")))
             self.send({"id": op["id"], "result": result})
@@ -340,6 +342,7 @@ class Conversation:
             case "task_progress":
                 self.task_progress.append(params)
             case "cancel":
+                self.rejects_operations = False
                 self.abandoned.add(id_key(params.get("id")))
             case _ if "id" in frame and frame["method"] not in OPS:
                 self.send_error(frame, -32601, "unknown method")
@@ -409,6 +412,11 @@ def _untyped(id_text: str) -> str:
 def is_op(frame: Frame) -> bool:
     """Return whether the frame requests a handle operation."""
     return "id" in frame and frame.get("method") in OPS
+
+
+def is_cleanup(op: Frame) -> bool:
+    """Return whether the plugin marked an operation as clean-up."""
+    return members(op.get("params")).get("cleanup") is True
 
 
 def is_response(frame: Frame, id: object, *, any_id: bool = False) -> bool:

@@ -138,6 +138,9 @@ class CancelOutcome(msgspec.Struct, frozen=True, kw_only=True):
     answered: bool = True
     abandoned: bool = True
     next_call_error: str = ""
+    cleaned_up: bool = False
+    cleanup_error: str = ""
+    caveat: str = ""
     frames: list[str] = []
 
 

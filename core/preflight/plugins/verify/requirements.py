@@ -230,6 +230,13 @@ REQUIREMENTS: tuple[Requirement, ...] = (
         after="V2-CO-01",
     ),
     _rule(
+        "V2-CO-03",
+        "4",
+        "after any clean-up, the next run ends like an uninterrupted one",
+        "params",
+        after="V2-CO-02",
+    ),
+    _rule(
         "V2-KO-01",
         "5",
         "after a kill at any operation, the next run reaches the same state",

@@ -45,6 +45,13 @@ class Answer(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     exit_code: int = 0
 
 
+class InitialFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A text file that the in-memory target has at the start of every scenario."""
+
+    path: str
+    content: str
+
+
 class KitTarget(Protocol):
     """The target of a plugin under test. Every scenario begins with :meth:`reset`."""
 
@@ -162,6 +169,10 @@ class MemoryTarget:
                 return self.files[path].decode("utf-8", "replace"), 0
             case ["mkdir", *paths]:
                 self.files.update({f"{path.rstrip('/')}/": b"" for path in paths})
+            case ["rmdir", path]:
+                if self._entries_under(path) != [entry := f"{path.rstrip('/')}/"]:
+                    return f"rmdir: {path}: not an empty directory\n", 1
+                del self.files[entry]
             case ["rm", *paths]:
                 for removed in [
                     name for path in paths for name in (path, *self._entries_under(path))

@@ -10,6 +10,7 @@ from preflight.plugins.verify.conversation import (
     Frame,
     encode_frame,
     id_key,
+    is_cleanup,
     is_op,
     is_response,
 )
@@ -21,7 +22,7 @@ from preflight.plugins.verify.kit import (
     Once,
     Scenario,
 )
-from preflight.plugins.verify.scenarios.idempotence import hold
+from preflight.plugins.verify.scenarios.idempotence import hold, recover
 
 GRACE_S = 2.0
 """Seconds for a plugin to respond to a cancelled call (docs/plugins/protocol.md, section 4)."""
@@ -60,13 +61,11 @@ def _cancel_when_busy(kit: Kit, conversation: Conversation, method: str) -> bool
             return False
         conversation.serve(frame)
     conversation.send({"method": "cancel", "params": {"id": id}})
-    conversation.rejects_operations = True
     if conversation.read_until(lambda new: is_response(new, id), GRACE_S) is None:
         raise ConformanceError(
             f"no response within {GRACE_S:g} s after {method} was cancelled with no operation "
             "pending: in Python, use ctx.wait or ctx.interruptible for slow work"
         )
-    conversation.rejects_operations = False
     return True
 
 
@@ -101,9 +100,20 @@ def survives_at_every_point(kit: Kit) -> None:
             raise ConformanceError(outcome.next_call_error, outcome.frames)
 
 
+def recovers_after_cleanup(kit: Kit) -> None:
+    """Check that no clean-up leaves the target in a state that misleads the next run."""
+    for outcome in kit.at_each_point(_cancel_once):
+        if outcome.cleanup_error and outcome.caveat:
+            raise NotApplicableError(outcome.cleanup_error + outcome.caveat)
+        if outcome.cleanup_error:
+            raise ConformanceError(outcome.cleanup_error, outcome.frames)
+
+
 def _require_response(outcome: CancelOutcome) -> None:
     if not outcome.answered:
         message = f"no response within {GRACE_S:g} s after a cancel at {outcome.op}"
+        if outcome.cleaned_up:
+            message += ": its clean-up takes too long"
         raise ConformanceError(message, outcome.frames)
 
 
@@ -129,19 +139,29 @@ def _cancel(kit: Kit, point: InterruptPoint) -> CancelOutcome:
         if not all(other.answered for other in earlier):
             return CancelOutcome(op=op, monitor=kit.monitor)
         conversation.send({"method": "cancel", "params": {"id": call.id}})
+        served_before = conversation.served_count
         answered = _answered(conversation, call.id, call.held)
-        next_call_error = ""
+        cleaned_up = conversation.served_count > served_before
+        next_call_error = cleanup_error = ""
         if answered and not any(other.next_call_error for other in earlier):
             try:
                 kit.require_alive(conversation, f"after a cancel at {op}")
             except ConformanceError as exc:
                 next_call_error = str(exc)
+        if cleaned_up and answered and not next_call_error:
+            try:
+                recover(conversation, kit)
+            except ConformanceError as exc:
+                cleanup_error = f"after the clean-up of a cancel at {op}: {exc}"
         return CancelOutcome(
             op=op,
             monitor=kit.monitor,
             answered=answered,
-            abandoned=id_key(call.held["id"]) in conversation.abandoned,
+            abandoned=is_cleanup(call.held) or id_key(call.held["id"]) in conversation.abandoned,
             next_call_error=next_call_error,
+            cleaned_up=cleaned_up,
+            cleanup_error=cleanup_error,
+            caveat=kit.caveat,
             frames=conversation.log.frames,
         )
 
@@ -156,12 +176,14 @@ def _earlier(kit: Kit, point: InterruptPoint) -> list[CancelOutcome]:
 
 
 def _answered(conversation: Conversation, id: object, held: Frame | None) -> bool:
-    """Wait for a cancelled call, acknowledging cancelled operations and rejecting new ones."""
+    """Wait for a cancelled call, acknowledging cancelled operations and serving its clean-up."""
     waiting = [held] if held is not None else []
     conversation.rejects_operations = held is not None
+    if held is not None and is_cleanup(held):
+        conversation.serve(waiting.pop())
 
     def stop(frame: Frame) -> bool:
-        if held is None and is_op(frame):
+        if held is None and is_op(frame) and not (is_cleanup(frame) or conversation.abandoned):
             waiting.append(frame)
             return True
         for op in [other for other in waiting if id_key(other["id"]) in conversation.abandoned]:
@@ -183,4 +205,5 @@ SCENARIOS: dict[str, Scenario] = {
     "V2-CA-02": cancels_operation,
     "V2-CO-01": responds_at_every_point,
     "V2-CO-02": survives_at_every_point,
+    "V2-CO-03": recovers_after_cleanup,
 }

@@ -76,7 +76,7 @@ def _killed_at(kit: Kit, point: InterruptPoint) -> None:
         hold(conversation, kit, point)
     with kit.ready(reset=False) as conversation:
         try:
-            _recover(conversation, kit)
+            recover(conversation, kit)
         except ConformanceError as exc:
             message = f"after a kill at {point}: {exc}"
             raise ConformanceError(message, exc.frames or conversation.log.frames) from exc
@@ -89,7 +89,8 @@ def hold(conversation: Conversation, kit: Kit, point: InterruptPoint) -> CallOut
     return conversation.call(point.method, kit.params, hold_at=point.number)
 
 
-def _recover(conversation: Conversation, kit: Kit) -> None:
+def recover(conversation: Conversation, kit: Kit) -> None:
+    """Check that a run after an interruption ends like the baseline."""
     baseline = _baseline(kit)
     if _succeed(conversation, kit, "check").result["needs_change"]:
         _succeed(conversation, kit, "apply")
