@@ -10,6 +10,7 @@ from preflight.events import (
     CancelFinished,
     CancelRequested,
     CancelSent,
+    PluginCleanup,
     PluginStopped,
     TargetOpCancelled,
 )
@@ -319,6 +320,20 @@ async def test_progress_columns_align_with_long_names(console: Opener) -> None:
         ]
         assert len(ends) >= 3
         assert len({cell_len(line) for line in ends[-3:]}) == 1
+
+
+async def test_the_receipt_shows_the_cleanup(console: Opener) -> None:
+    scene = Scene()
+    scene.start(["a"], [("probe", "slow_probe")])
+    scene.contact("a")
+    scene.begin("a", 0, "apply")
+    scene.emit(CancelRequested(path="", by="operator"))
+    for op, subject, error in (("put_file", "/note", ""), ("run_command", "rm lock", "stopped")):
+        scene.emit(
+            PluginCleanup(target="a", task="t01", plugin="p", op=op, subject=subject, error=error)
+        )
+    async with console(scene.lines, keys=("K",)) as ui:
+        await ui.sees("cleanup (ok): put_file /note", "cleanup (stopped): rm lock")
 
 
 async def test_many_kills_produce_one_warning(console: Opener) -> None:

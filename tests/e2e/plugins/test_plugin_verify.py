@@ -352,7 +352,7 @@ def test_real_target_gets_secrets_and_the_report_hides_them(tmp_path: Path) -> N
     params = {"work": "secret:pdu", "done": f"{tmp_path}/done"}  # it fails for lack of the others
     plugin = write_locking_plugin(tmp_path)
     arguments = "-t", "a", "--params", json.dumps(params), "--output", "json"
-    completed = verify(tmp_path, plugin, *arguments)
+    completed = verify(tmp_path, plugin, *arguments, "--reset", f"rm -f {tmp_path}/done")
     assert (tmp_path / "hunter2").exists()
     assert "******" in completed.stdout
     assert "hunter2" not in completed.stdout + completed.stderr
