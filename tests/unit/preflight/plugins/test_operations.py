@@ -62,6 +62,7 @@ async def test_rejection_never_overtakes_the_cancel() -> None:
         assert call.errors == []
         call.ops.mark_cancel_sent()
         assert call.errors == [(7, OP_FAILED)]
+        call.scope.kill.set()  # without a kill, the next one would be clean-up
         call.start_operation(8)
         assert call.errors[1:] == [(8, OP_FAILED)]
         assert not call.ops.running
