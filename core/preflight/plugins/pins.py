@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from preflight.plugins.descriptors import digest
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
 from preflight.plugins.exec_errors import command_for, describe_start_error
 from preflight.plugins.own_files import own_digests
+from preflight.plugins.python import needs_our_python
 from preflight.project.parsing.text_file import decode
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.system.atomic import atomic_write
@@ -132,7 +134,11 @@ def unpinned_files(plugin: DiscoveredPlugin) -> list[str]:
 
 
 def command_of(plugin: DiscoveredPlugin) -> list[str]:
-    return [*plugin.launcher, str(plugin.path)] if plugin.launcher else command_for(plugin.path)
+    if plugin.launcher:
+        return [*plugin.launcher, str(plugin.path)]
+    if needs_our_python(plugin.path):
+        return [sys.executable, str(plugin.path)]
+    return command_for(plugin.path)
 
 
 def spawn_failure(exc: OSError, path: Path) -> PluginError:

@@ -19,6 +19,7 @@ import msgspec
 from preflight.errors import PluginError, Reason
 from preflight.plugins.discovery import LOCK_SUFFIX
 from preflight.plugins.exec_errors import installed_python, is_python
+from preflight.plugins.python import needs_our_python
 from preflight.plugins.stderr import StderrTail
 from preflight.system.cancellation import run_shielded
 from preflight.system.processes import KILL_S, Process
@@ -70,6 +71,8 @@ async def choose_python(path: Path, environment: Mapping[str, str]) -> str | Non
     version = await _first_line_version(path, environment) if required else ""
     if not version or _allows(path, [version]):
         return None
+    if _allows(path, [platform.python_version()]):
+        return sys.executable
     if has_uv:
         return await _create_environment(path, environment)
     problem = f"{path} requires Python {required}, but would start with {version}"
@@ -78,7 +81,7 @@ async def choose_python(path: Path, environment: Mapping[str, str]) -> str | Non
 
 async def _first_line_version(path: Path, environment: Mapping[str, str]) -> str:
     """Return the version of the Python that starts a plugin, or "" if it does not say."""
-    python = installed_python(path)
+    python = sys.executable if needs_our_python(path) else installed_python(path)
     if python is None:
         return ""
     with suppress(OSError):

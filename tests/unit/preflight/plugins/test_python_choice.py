@@ -9,6 +9,7 @@ from preflight.errors import PluginError
 from preflight.plugins import requirements
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import with_dependencies
+from preflight.plugins.pins import command_of
 
 
 def plugin(folder, first_line, required=">=3.11"):
@@ -36,3 +37,26 @@ async def test_unsuitable_python_is_refused_without_uv(tmp_path, monkeypatch):
 def test_bundle_needs_only_the_python_of_its_engine(tmp_path, first_line, uses_engine):
     bundled = as_bundled(plugin(tmp_path, first_line), None, tmp_path)
     assert (sys.executable in bundled.launcher) == uses_engine
+
+
+@pytest.mark.parametrize(
+    ("version", "module", "uses_ours"),
+    [
+        ("3.9.6", "preflight_sdk", True),
+        ("3.9.6", "helper", True),
+        (None, "preflight_sdk", True),
+        ("3.11.0", "preflight_sdk", False),
+        ("3.9.6", "json", False),
+    ],
+)
+async def test_our_python_replaces_one_that_cannot_run_the_sdk(
+    tmp_path, monkeypatch, version, module, uses_ours
+):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    if version:
+        (tmp_path / "python3").write_text(f"#!/bin/sh\necho Python {version}\n")
+        (tmp_path / "python3").chmod(0o755)
+    (tmp_path / "helper.py").write_text("import preflight_sdk\n")
+    found = plugin(tmp_path, "/usr/bin/env python3", ">=3.9")
+    found.path.write_text(f"{found.path.read_text()}import {module}\n")
+    assert (sys.executable in command_of(await with_dependencies(found, ()))) == uses_ours
