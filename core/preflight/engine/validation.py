@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
-from preflight.plugins.descriptors import DescriptorCache, may_become
+from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
+from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.project.parsing.source import read_source
 from preflight.project.root import CONFIG_NAME
 from preflight.validation.lint import duplicate_addresses, misnamed_address_vars, misread_values
@@ -36,16 +37,22 @@ def _ask_about_become(prepared: Prepared) -> None:
     cache = DescriptorCache()
     plugins = [p for p in found if p is not None and not (cache.get(p) and may_become(p))]
     if plugins:
-        import asyncio
-        from concurrent.futures import ThreadPoolExecutor
+        _refresh(prepared, *plugins)
 
-        from preflight.plugins.inspection import inspect
 
-        asking = inspect(
-            plugins, emit=lambda _: None, settings=prepared.settings, descriptors=cache
-        )
-        with ThreadPoolExecutor(1) as thread:  # the caller may be running a loop
-            thread.submit(asyncio.run, asking).result()
+def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
+    """Start plugins to cache what they declare today. Return the first error, or ""."""
+    import asyncio
+    from concurrent.futures import ThreadPoolExecutor
+
+    from preflight.plugins.inspection import inspect
+
+    asking = inspect(
+        plugins, emit=lambda _: None, settings=prepared.settings, descriptors=DescriptorCache()
+    )
+    with ThreadPoolExecutor(1) as thread:  # the caller may be running a loop
+        inspections = thread.submit(asyncio.run, asking).result()
+    return next((inspection.error for inspection in inspections if inspection.error), "")
 
 
 def all_errors(prepared: Prepared) -> list[Problem]:
@@ -98,7 +105,8 @@ def _unvalidated_plugins(prepared: Prepared) -> Iterator[Problem]:
 
 def param_errors(prepared: Prepared, *, installers: bool = False) -> list[Problem]:
     """Return the params that do not match their module's schema, or that undo another task."""
+    schemas = CachedSchemas(prepared.discovery, lambda plugin: _refresh(prepared, plugin))
     problems = known_param_problems(
-        prepared.playbook, prepared.discovery, prepared.plans, installers=installers
+        prepared.playbook, prepared.discovery, prepared.plans, schemas, installers=installers
     )
     return [*problems, *prepared.conflicts.errors]

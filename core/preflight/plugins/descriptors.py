@@ -10,7 +10,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, TypeAlias
@@ -195,10 +195,16 @@ def _identity(path: Path) -> FileIdentity:
 
 
 class CachedSchemas:
-    """Validation against the schemas cached from each plugin's last run."""
+    """Validation against the schemas cached from each plugin's last run.
 
-    def __init__(self, discovery: Discovery) -> None:
+    A schema may depend on more than the plugin's files, so it is refreshed before it refuses
+    anything. ``refresh`` starts a plugin to update the cache, and returns its error or "".
+    """
+
+    def __init__(self, discovery: Discovery, refresh: Callable[[DiscoveredPlugin], str]) -> None:
         self._discovery = discovery
+        self._refresh = refresh
+        self._start_errors: dict[str, str] = {}  # of every plugin that was refreshed
         self._cache = DescriptorCache()
         self._schemas: dict[tuple[str, _Kind], Schema | None] = {}
 
@@ -210,6 +216,14 @@ class CachedSchemas:
 
     def violations(self, plugin: str, kind: _Kind, values: Mapping[str, object]) -> list[str]:
         """Return the errors in params or a config, or none if no valid schema is cached."""
+        errors = self._violations(plugin, kind, values)
+        if errors and plugin not in self._start_errors and (found := self._discovery.get(plugin)):
+            self._start_errors[plugin] = self._refresh(found)
+            self._schemas.clear()
+            errors = self._violations(plugin, kind, values)
+        return [self._start_errors[plugin]] if errors and self._start_errors[plugin] else errors
+
+    def _violations(self, plugin: str, kind: _Kind, values: Mapping[str, object]) -> list[str]:
         try:
             if (plugin, kind) not in self._schemas:
                 self._schemas[plugin, kind] = self._schema(plugin, kind)

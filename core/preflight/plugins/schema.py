@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Protocol, cast
 
@@ -16,7 +16,7 @@ import msgspec
 from preflight.events.masking import truncate
 from preflight.project.parsing.regexes import compile_regex
 from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.schema import is_lone_template
+from preflight.project.schema import SAFEGUARDS, is_lone_template
 from preflight.project.templating.template import has_template
 
 if TYPE_CHECKING:
@@ -28,7 +28,10 @@ _MAX_SHOWN = 50
 _STRUCTURAL_KEYWORDS = frozenset(
     ("type", "required", "additionalProperties", "minItems", "maxItems")
 )
-_SCALARS: dict[object, type] = {"integer": int, "number": float, "boolean": bool}
+_SCALARS: dict[object, type] = {"integer": int, "number": float, "boolean": bool, "string": str}
+_TYPE_KEYWORDS = ("type", "enum", "const")
+_MEMBER_KEYWORDS = ("properties", "additionalProperties", "patternProperties")
+_UNSET = object()
 _MAX_CHARS = 300  # per violation message
 
 
@@ -58,12 +61,32 @@ class Schema:
         return lines if hidden <= 0 else [*lines[:_MAX_SHOWN], f"and {hidden} more"]
 
     def fit(self, args: Mapping[str, object]) -> Mapping[str, object]:
-        """Parse numbers and booleans from text, as ``-e`` gives it, where text is not allowed."""
-        fitted: object = args
+        """Convert the values that the schema rejects, as for a built-in module.
+
+        Text, numbers and booleans become each other. An optional text that cannot be empty is left
+        out if it is.
+        """
+        by_path: dict[tuple[str | int, ...], list[ValidationError]] = {}
         for error in _leaves(self._errors(args)):
-            if (value := _parse_as_expected(error)) is not None:
-                fitted = _replace_text(fitted, list(error.absolute_path), value)
-        return cast("Mapping[str, object]", fitted)
+            by_path.setdefault(tuple(error.absolute_path), []).append(error)
+        for path, errors in by_path.items():
+            if (value := _converted(errors)) is not None:
+                args = cast("Mapping[str, object]", _replace(args, path, value))
+            elif any(map(_is_unwanted_empty_text, errors)):
+                args = self._without_optional(args, path)
+        return args
+
+    def _without_optional(
+        self, args: Mapping[str, object], path: Sequence[str | int]
+    ) -> Mapping[str, object]:
+        if not path or isinstance(path[-1], int) or path[-1] in SAFEGUARDS:
+            return args
+        rest = cast("Mapping[str, object]", _replace(args, path, _UNSET))
+        is_required = any(
+            error.validator == "required" and error.message.startswith(repr(path[-1]))
+            for error in _leaves(self._errors(rest))
+        )
+        return args if is_required else rest
 
     def _errors(self, args: Mapping[str, object]) -> list[ValidationError]:
         sent = msgspec.to_builtins(args)  # encodes bytes as base64
@@ -79,31 +102,51 @@ def _leaves(errors: Iterable[ValidationError]) -> Iterator[ValidationError]:
         yield from _leaves(error.context) if error.context else [error]
 
 
-def _parse_as_expected(error: ValidationError) -> object:
-    """Return the number or boolean that a rejected text spells, if one is expected, or None."""
-    text, rule = cast("object", error.instance), cast("object", error.validator_value)
-    if not isinstance(text, str) or error.validator not in ("type", "enum", "const"):
+def _converted(errors: Sequence[ValidationError]) -> object:
+    """Return the scalar that ``errors`` reject in a type that they expect, or None."""
+    given = cast("object", errors[0].instance)
+    if not isinstance(given, str | int | float):
         return None
-    allowed = cast("list[object]", rule) if isinstance(rule, list) else [rule]
-    kinds = [_SCALARS.get(each) if error.validator == "type" else type(each) for each in allowed]
+    if not isinstance(given, str) and any(e.validator not in _TYPE_KEYWORDS for e in errors):
+        return None  # as text, a number would escape its limits
+    kinds = {kind for error in errors for kind in _expected_types(error)} - {type(given)}
+    if str in kinds:
+        return str(given).lower()
     for kind in (int, float, bool):
         if kind in kinds:
             with suppress(msgspec.ValidationError, OverflowError):
-                value = msgspec.convert(text, kind, strict=False)  # as for a built-in module
+                value = msgspec.convert(given, kind, strict=False)
                 return value if math.isfinite(value) else None
     return None
 
 
-def _replace_text(tree: object, path: list[str | int], value: object) -> object:
-    """Return a copy with ``value`` at ``path``, unless the text there is already replaced."""
+def _expected_types(error: ValidationError) -> list[type | None]:
+    if error.validator not in _TYPE_KEYWORDS:
+        return []
+    rule = cast("object", error.validator_value)
+    allowed = cast("list[object]", rule) if isinstance(rule, list) else [rule]
+    return [_SCALARS.get(each) if error.validator == "type" else type(each) for each in allowed]
+
+
+def _is_unwanted_empty_text(error: ValidationError) -> bool:
+    """Return whether a named param, unlike an entry of a map, is refused for being empty."""
+    steps = [step for step in error.absolute_schema_path if step in _MEMBER_KEYWORDS]
+    is_empty = cast("object", error.instance) == ""
+    is_named = steps[-1:] == ["properties"]
+    return is_empty and is_named and error.validator in ("enum", "minLength", "pattern")
+
+
+def _replace(tree: object, path: Sequence[str | int], value: object) -> object:
+    """Return a copy with ``value`` at ``path``, or without that member if it is ``_UNSET``."""
     if not path:
-        return value if isinstance(tree, str) else tree
+        return value if isinstance(tree, str | int | float) else tree  # not a binary secret
     step, *rest = path
     if isinstance(tree, Mapping):
-        members = cast("Mapping[object, object]", tree)
-        return {**members, step: _replace_text(members[step], rest, value)}
+        members = dict(cast("Mapping[object, object]", tree))
+        members[step] = _replace(members[step], rest, value)
+        return {name: member for name, member in members.items() if member is not _UNSET}
     items = list(cast("Iterable[object]", tree))
-    items[int(step)] = _replace_text(items[int(step)], rest, value)
+    items[int(step)] = _replace(items[int(step)], rest, value)
     return items
 
 
@@ -181,10 +224,10 @@ def _remedy(error: ValidationError) -> str:
     value, expected = cast("object", error.instance), str(cast("object", error.validator_value))
     if error.validator != "type":
         return ""
-    if isinstance(value, bool) and "string" in expected:
-        return "; put it in quotes"
     if not isinstance(value, str):
         return ""
+    if "boolean" in expected:
+        return "; only true and false are booleans"
     # This is not converted, because 0644 may be meant as octal.
     if re.fullmatch(r"0\d+", value) and ("integer" in expected or "number" in expected):
         return "; write a decimal number without leading zeros"

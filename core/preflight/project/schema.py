@@ -33,7 +33,7 @@ _COMMAND_LINES = ("args", "unless", "validate")
 _PLAIN_ITEM = re.compile(r"-*[A-Za-z/][\w ./=-]*")
 _YAML_BOOLEANS = {"yes", "no", "on", "off", "y", "n", "true", "false"}
 # Without one of these params a task does more, or checks less. An empty variable must not do that.
-_SAFEGUARDS = frozenset(
+SAFEGUARDS = frozenset(
     {
         *("action", "after", "before", "checksum", "like", "marker"),
         *("path", "program", "regex", "user", "validate"),
@@ -105,7 +105,7 @@ def _options(info: inspect.Type) -> list[inspect.Type]:
 
 
 def _empty_means_unset(field: inspect.Field) -> bool:
-    if field.required or field.encode_name in _SAFEGUARDS:
+    if field.required or field.encode_name in SAFEGUARDS:
         return False
     return any(
         isinstance(option, inspect.LiteralType)

@@ -33,18 +33,23 @@ from preflight.validation.prerender import prerender
 
 @pause_collector()
 def known_param_problems(
-    playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan], *, installers: bool
+    playbook: Playbook,
+    discovery: Discovery,
+    plans: Sequence[TargetPlan],
+    schemas: CachedSchemas,
+    *,
+    installers: bool,
 ) -> list[Problem]:
     """Validate params against built-in and cached plugin schemas, and check source files.
 
-    No plugin is started, so one without a cached schema is skipped. A template that needs more than
+    A plugin without a cached schema is skipped. A template that needs more than
     variables matches any type. A missing source file is accepted if its task may be skipped, or if
     an earlier task may create it on the controller. A run does not look for ``installers``, since
     a target that has the product needs none.
     """
     has_local_target = any(plan.host.transport == "local" for plan in plans)
     selected = _not_skipped(plans)
-    schemas, plugins = CachedSchemas(discovery), discovery.names
+    plugins = discovery.names
     path = str(playbook.path)
     problems: list[Problem] = []
     unset: dict[str, dict[str, object]] = {

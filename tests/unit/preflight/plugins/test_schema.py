@@ -134,9 +134,21 @@ def test_slow_pattern_times_out() -> None:
         ({"type": ["string", "integer"]}, "33", "33"),
         ({"type": "integer"}, "loud", "loud"),
         ({"type": "number"}, "nan", "nan"),
+        ({"type": "string"}, 101, "101"),
+        ({"type": ["string", "number"]}, True, "true"),
+        ({"type": "array", "items": {"type": "string"}}, [1.5, "A"], ["1.5", "A"]),
+        ({"enum": ["90", "auto"]}, 90, "90"),
+        ({"type": "boolean"}, 1, True),
+        ({"type": "integer"}, True, True),
+        ({"type": "integer"}, 1.5, 1.5),
+        ({"anyOf": [{"type": "integer", "maximum": 3}, {"type": "string"}]}, 5, 5),
+        ({"properties": {"a": {"enum": ["x"]}, "b": {}}}, {"a": "", "b": ""}, {"b": ""}),
+        ({"properties": {"a": {"minLength": 1}}, "required": ["a"]}, {"a": ""}, {"a": ""}),
+        ({"properties": {"path": {"minLength": 1}}}, {"path": ""}, {"path": ""}),
+        ({"additionalProperties": {"minLength": 1}}, {"a": ""}, {"a": ""}),
     ],
 )
-def test_text_is_parsed_only_where_the_schema_needs_it(rule, given, sent) -> None:
+def test_values_are_converted_only_where_the_schema_needs_it(rule, given, sent) -> None:
     assert repr(Schema({"properties": {"p": rule}}).fit({"p": given})) == repr({"p": sent})
 
 
@@ -144,7 +156,7 @@ def test_text_is_parsed_only_where_the_schema_needs_it(rule, given, sent) -> Non
     ("kind", "value", "remedy"),
     [
         ("integer", "08", "without leading zeros"),
-        (["string", "number"], True, "in quotes"),
+        ("boolean", "yes", "only true and false"),
         ("array", "[p,q]", "from_yaml"),
     ],
 )
