@@ -17,6 +17,7 @@ from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
 from preflight.plugins.files import NOT_FOUND, copy_source, failure_kind, put_folder_elevated
+from preflight.plugins.long_output import run_streamed
 from preflight.plugins.protocol import (
     BYTES,
     CHUNKS,
@@ -333,7 +334,10 @@ class OperationServer:
             keep_bytes = min(DEFAULT_KEEP_BYTES, limit // _MAX_GROWTH)
             ctx = ctx.for_item(params.index) if is_int(params.index) else ctx
         with self._activity.command(params.script, ctx):
-            completed = await ctx.exec(params.script, stream=stream, keep_bytes=keep_bytes)
+            if stream:
+                completed = await run_streamed(params.script, ctx, keep_bytes)
+            else:
+                completed = await ctx.exec(params.script, keep_bytes=keep_bytes)
         fields: dict[str, object] = {
             "stdout": completed.text,
             "stderr": completed.error_text,

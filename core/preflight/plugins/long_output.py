@@ -1,0 +1,37 @@
+"""Run a plugin's streamed command, whose result is cut in the middle if it prints too much."""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+
+from msgspec.structs import replace
+
+from preflight.events import Stream
+from preflight.interfaces.module import TaskContext
+from preflight.interfaces.target import ExecResult
+
+_LAST_LINES = 100
+_GAP = "[…]\n".encode()
+
+
+async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecResult:
+    """Keep the start of each stream and its last lines, which say why a command failed."""
+    last = defaultdict[Stream, deque[str]](lambda: deque(maxlen=_LAST_LINES))
+
+    def output(stream: Stream, text: str) -> None:
+        last[stream].append(text)
+        ctx.output(stream, text)
+
+    def with_end(start: bytes, stream: Stream) -> bytes:
+        if not result.truncated or len(start) < keep_bytes:
+            return start
+        # Only whole lines are kept, since a part of a secret would not be masked.
+        end = "".join(f"{line}\n" for line in last[stream]).encode(errors="replace")
+        if len(end) > keep_bytes // 2:
+            end = end[-(keep_bytes // 2) :].partition(b"\n")[2]
+        room = keep_bytes - len(_GAP) - len(end)
+        return start[: start.rfind(b"\n", 0, room) + 1] + _GAP + end
+
+    result = await replace(ctx, output=output).exec(script, stream=True, keep_bytes=keep_bytes)
+    stdout, stderr = with_end(result.stdout, "out"), with_end(result.stderr, "err")
+    return replace(result, stdout=stdout, stderr=stderr)
