@@ -72,6 +72,7 @@ class PreflightError(Exception):
     """
 
     obstacle: str = ""
+    depends_on: tuple[str, ...] | None = None  # if set, only a change of these paths can help
     resources: tuple[tuple[str, ...], ...] = ()  # inspected by the check that failed
 
     def __init__(self, reason: Reason, message: str) -> None:

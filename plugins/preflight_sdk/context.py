@@ -67,6 +67,9 @@ class Context:
         self.plugin = plugin
         self.become = become
         self._cache_dir = cache_dir
+        # What the call has seen of the target, which may explain an exception.
+        self.files_read: set[str] = set()
+        self.saw_failure = False
 
     @property
     def cache_dir(self) -> Path:

@@ -111,6 +111,7 @@ class Handle:
             stdout_bytes=_bytes(wire, "stdout_b64"),
             stderr_bytes=_bytes(wire, "stderr_b64"),
         )
+        self._ctx.saw_failure |= not result.ok
         if stream and not is_live:
             for text in filter(None, (result.stdout, result.stderr)):
                 self.output(text)
@@ -172,7 +173,12 @@ class Handle:
         content.
         """
         self._require_open()
-        return download(self._port, fspath(path), self._operation_ctx(), timeout, into)
+        self._ctx.files_read.add(fspath(path))
+        try:
+            return download(self._port, fspath(path), self._operation_ctx(), timeout, into)
+        except HandleError:
+            self._ctx.saw_failure = True
+            raise
 
     def get_optional_file(
         self, path: str | PathLike[str], *, timeout: float | None = None

@@ -67,10 +67,29 @@ def outcome_of(
 
     Cancelled propagates only if the call really was cancelled.
     """
-    result, error = attempt(ctx, work)
+    cause: dict[str, object] = {}
+
+    def work_and_explain() -> object:
+        try:
+            return work()
+        except BaseException as exc:
+            if method == "check" and ctx.has_capability(DETAILS):
+                cause.update(_cause_of(exc, ctx))
+            raise
+
+    result, error = attempt(ctx, work_and_explain)
     if error is not None:
-        return failed(method, error)
+        return {**failed(method, error), **cause}
     return wire_of(method, result, diff=diff, details=ctx.has_capability(DETAILS))
+
+
+def _cause_of(exc: BaseException, ctx: Context) -> dict[str, object]:
+    """Say which changes could cure a check's exception, so that a dry run does not hide a bug."""
+    if isinstance(exc, InvalidParams | NameError | ImportError):
+        return {"error_depends_on": []}
+    if isinstance(exc, HandleError | OSError) or ctx.saw_failure:
+        return {}  # any earlier task may supply what is missing
+    return {"error_depends_on": sorted(ctx.files_read)}
 
 
 def wire_of(method: str, result: object, *, diff: bool, details: bool = False) -> Outcome:
@@ -141,6 +160,7 @@ class Batch:
             raise ValueError("items is not an array")
         self._common: dict[str, object] = common or {}
         self.concurrency = max(1, concurrency) if type(concurrency) is int else 1
+        self.stop_on_error = params.get("stop_on_error") is True
         self.own: dict[int, dict[str, object]] = {}
         """The item-specific args, by index."""
         self.unusable: list[int] = []

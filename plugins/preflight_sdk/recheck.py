@@ -38,12 +38,18 @@ class RecheckRun:
                 size *= 2
             for index, check in self._results("check", batch, group, open_handle).items():
                 settled += 1
+                result = check
                 if check.get("needs_change") and not check.get("error"):
-                    if applied := self._results("apply", batch, [index], open_handle):
-                        self._report({**applied[index], "check": check})
+                    applied = self._results("apply", batch, [index], open_handle)
+                    if not applied:
+                        return
+                    result = {**applied[index], "check": check}
+                self._report(result)
+                if batch.stop_on_error and result.get("error"):
+                    return
+                if result is not check:
                     size = 1
                     break
-                self._report(check)
 
     def _results(
         self, method: str, batch: Batch, indexes: list[int], open_handle: OpenHandle

@@ -316,6 +316,9 @@ class Session:
             "version": self._dispatcher.version,
             "max_message_bytes": self._dispatcher.limit,
         }
+        has_own_batch = callable(getattr(self._dispatcher.module, "apply_batch", None))
+        if has_own_batch and protocol.RECHECK in agreement.capabilities:
+            result["applies_together"] = True
         frame = result_frame(id_text, {**result, **schemas})
         if len(frame) > agreement.peer_limit:
             message = errors.too_large("initialize result", len(frame), agreement.peer_limit)

@@ -16,7 +16,6 @@ from preflight.events import (
     Change,
     Diagnostic,
     Event,
-    Phase,
     Stream,
     TargetOpCancelled,
     TransferProgress,
@@ -505,35 +504,31 @@ async def apply_item(
         report(ItemResult.of_apply(item.index, applied))
 
 
+class LoopOptions(msgspec.Struct, frozen=True, kw_only=True):
+    """How an :class:`ItemsModule` runs a loop."""
+
+    shared: frozenset[str]  # the args that are equal for all items
+    concurrency: int
+    retry_delays: Sequence[float]  # the seconds before each retry of an item
+    on_outdated: Callable[[int], None]  # receives the items whose last answer no longer counts
+    started: set[int]  # receives the items whose apply may have begun
+
+
 @runtime_checkable
 class ItemsModule(Protocol):
-    """A module that processes items in batches and reports each as it finishes.
+    """A module that takes a loop's items together, retries them, and reports each once."""
 
-    Items fail independently, but an exception fails all that are not yet reported. ``shared`` names
-    the args that are equal for all items.
-    """
+    async def check_items(
+        self, items: Sequence[Item], ctx: TaskContext, report: OnItemResult, options: LoopOptions
+    ) -> None: ...
 
-    async def run_batch(
+    async def apply_items(
         self,
         items: Sequence[Item],
-        method: Phase,
+        due: Collection[int],
         ctx: TaskContext,
         report: OnItemResult,
-        *,
-        shared: frozenset[str],
-        concurrency: int,
+        options: LoopOptions,
     ) -> None:
-        """Check or apply the items. Apply receives only those that need a change."""
-        ...
-
-    async def recheck_and_apply(
-        self,
-        items: Sequence[Item],
-        ctx: TaskContext,
-        report: OnItemResult,
-        *,
-        shared: frozenset[str],
-        concurrency: int,
-    ) -> Sequence[Item]:
-        """Check each item in turn, and apply it if needed. Return those left to the caller."""
+        """End as if the items had run in order. Those in ``due`` need a change right now."""
         ...

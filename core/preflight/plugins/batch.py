@@ -10,9 +10,10 @@ from collections.abc import Callable, Iterator, Sequence
 import msgspec
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, PreflightError, Reason
+from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import CheckResult, Item, ItemResult
 from preflight.plugins.protocol import BatchResult, CheckResponse, Response
+from preflight.plugins.results import failure_of
 from preflight.plugins.rpc.messages import decode
 
 Accept = Callable[[Response, int], bool | None]  # takes the item's index; see results.accept
@@ -25,9 +26,12 @@ _LIMIT_SHARE = 0.75  # stay below the warning at 80% of the peer's limit
 class Batch:
     """The encoded params of one batch request and the items still awaiting a result."""
 
-    def __init__(self, params: bytes, indexes: Sequence[int], *, recheck: bool) -> None:
-        self.params = b'{"recheck":true,%b' % params[1:] if recheck else params
-        self.recheck = recheck
+    def __init__(self, params: bytes, indexes: Sequence[int], *, flags: Sequence[str]) -> None:
+        members = "".join(f'"{flag}":true,' for flag in flags)
+        self.params = b"{%b%b" % (members.encode(), params[1:])
+        self.recheck = "recheck" in flags
+        self.has_stopped = False  # at a failed item, as the request asked
+        self._stops_on_error = "stop_on_error" in flags
         self.indexes = frozenset(indexes)
         self._pending = dict.fromkeys(indexes)
 
@@ -51,6 +55,7 @@ class Batch:
         for result in results:
             if result.index in self._pending:
                 del self._pending[result.index]
+                self.has_stopped |= self._stops_on_error and bool(result.error)
                 if self.recheck:
                     report(_rechecked_result(result, accept))
                 else:
@@ -73,7 +78,7 @@ def split_batches(
     shared: frozenset[str],
     concurrency: int,
     limit_bytes: int,
-    recheck: bool = False,
+    flags: Sequence[str] = (),
 ) -> Iterator[Batch]:
     """Split items into requests, sending the shared args once per request."""
     first = items[0].args if items else {}
@@ -87,13 +92,13 @@ def split_batches(
         args = {name: value for name, value in item.args.items() if name not in common}
         raw = msgspec.json.encode({"index": item.index, "args": args})
         if group and (size + len(raw) > max_bytes or len(group) >= _MAX_ITEMS):
-            yield Batch(_params(head, group, concurrency), indexes, recheck=recheck)
+            yield Batch(_params(head, group, concurrency), indexes, flags=flags)
             group, indexes, size = [], [], 0
         group.append(raw)
         indexes.append(item.index)
         size += len(raw) + 1
     if group:
-        yield Batch(_params(head, group, concurrency), indexes, recheck=recheck)
+        yield Batch(_params(head, group, concurrency), indexes, flags=flags)
 
 
 def _params(common: bytes, items: Sequence[bytes], concurrency: int) -> bytes:
@@ -125,7 +130,7 @@ def _item_result(result: BatchResult, method: str, accept: Accept) -> ItemResult
         needs_restart = accept(result, result.index)
     except PreflightError as exc:
         return ItemResult(index=result.index, failure=exc)
-    failure = ModuleError(result.error) if result.error else None
+    failure = failure_of(result) if result.error else None
     if failure is None and method == "check_batch" and result.needs_change is None:
         message = "check_batch returned no needs_change (true or false) for this item"
         failure = PreflightError(Reason.PLUGIN_PROTOCOL, message)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 from typing import TypeVar
 
 import msgspec
 
-from preflight.errors import ModuleError, PluginError, Reason
+from preflight.errors import ModuleError, PluginError, PreflightError, Reason
 from preflight.events import Phase
 from preflight.interfaces.module import (
     ApplyResult,
@@ -16,6 +16,7 @@ from preflight.interfaces.module import (
     CheckResult,
     Item,
     ItemResult,
+    LoopOptions,
     OnItemResult,
     TaskContext,
     apply_item,
@@ -23,8 +24,10 @@ from preflight.interfaces.module import (
 )
 from preflight.plugins.batch import Batch, split_batches
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.loop import Batching, PluginLoop
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.protocol import RECHECK, BatchResponse, CheckResponse, Response
+from preflight.plugins.results import failure_of
 from preflight.plugins.rpc.messages import decode
 from preflight.plugins.session import BatchUnsupportedError, Session
 
@@ -46,7 +49,7 @@ class PluginModule:
         response = self._decode(raw, CheckResponse, "check")
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
-            raise ModuleError(response.error)
+            raise failure_of(response)
         if response.needs_change is None:
             raise self._protocol_error(raw, "check", "needs_change (true or false) is missing")
         return CheckResult(
@@ -64,6 +67,32 @@ class PluginModule:
         if response.error:
             raise ModuleError(response.error)
         return ApplyResult(message=response.message, needs_restart=needs_restart)
+
+    async def check_items(
+        self, items: Sequence[Item], ctx: TaskContext, report: OnItemResult, options: LoopOptions
+    ) -> None:
+        await PluginLoop(self, ctx, report, options).check(items)
+
+    async def apply_items(
+        self,
+        items: Sequence[Item],
+        due: Collection[int],
+        ctx: TaskContext,
+        report: OnItemResult,
+        options: LoopOptions,
+    ) -> None:
+        await PluginLoop(self, ctx, report, options).apply(items, due)
+
+    async def batching(self, ctx: TaskContext) -> Batching:
+        """Return how the plugin takes the changes of a loop."""
+        try:
+            session = await self._pool.session(self._plugin, ctx)
+        except PreflightError:  # each item's call reports it
+            return "none"
+        if not session.supports_batches:
+            return "none"
+        handshake = session.handshake
+        return "together" if handshake.applies_together or not handshake.has(RECHECK) else "recheck"
 
     async def run_batch(
         self,
@@ -93,13 +122,12 @@ class PluginModule:
         *,
         shared: frozenset[str],
         concurrency: int,
+        stop_on_error: bool = False,
     ) -> Sequence[Item]:
-        """Let the plugin settle the items in order, if it can. Return those that are left."""
-        session = await self._pool.session(self._plugin, ctx)
-        if not session.handshake.has(RECHECK):
-            return items
+        """Let the plugin check and apply the items in order. Return those that are left."""
+        flags = ("recheck", "stop_on_error") if stop_on_error else ("recheck",)
         return await self._send_batches(
-            items, "apply", ctx, report, shared=shared, concurrency=concurrency, recheck=True
+            items, "apply", ctx, report, shared=shared, concurrency=concurrency, flags=flags
         )
 
     async def _send_batches(
@@ -111,7 +139,7 @@ class PluginModule:
         *,
         shared: frozenset[str],
         concurrency: int,
-        recheck: bool = False,
+        flags: Sequence[str] = (),
     ) -> list[Item]:
         """Send batches for as long as that works. Return the items that have no result."""
         session = await self._pool.session(self._plugin, ctx)
@@ -121,12 +149,12 @@ class PluginModule:
             limit = session.connection.peer.machine.peer_limit
             merged = [Item(item.index, session.call_args(item.args)) for item in valid]
             for batch in split_batches(
-                merged, shared=shared, concurrency=concurrency, limit_bytes=limit, recheck=recheck
+                merged, shared=shared, concurrency=concurrency, limit_bytes=limit, flags=flags
             ):
                 await self._send_batch(method, batch, ctx, report)
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
-                if batch.pending:
+                if batch.pending or batch.has_stopped:
                     break
         return list(remaining.values())
 
@@ -167,6 +195,8 @@ class PluginModule:
             raw = await session.request(name, batch.params, ctx, on_results)
             response = self._decode(raw, BatchResponse, name)
             on_results(response.results)
+            if batch.has_stopped and not response.error:
+                return
             message = f"plugin {self._plugin.name}: {name} omitted this item"
             omitted = PluginError(Reason.PLUGIN_PROTOCOL, message)
             batch.fail_pending(ModuleError(response.error) if response.error else omitted, report)

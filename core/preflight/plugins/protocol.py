@@ -81,6 +81,7 @@ class Response(msgspec.Struct, frozen=True, kw_only=True):
     data: object = None
     warnings: object = None
     needs_restart: object = None
+    error_depends_on: object = None
 
 
 class CheckResponse(Response, frozen=True):
@@ -205,6 +206,7 @@ class Handshake(msgspec.Struct, frozen=True, kw_only=True):
     max_message_bytes: int
     params_schema: dict[str, object] | None = None
     config_schema: dict[str, object] | None = None
+    applies_together: bool = False  # it wants no recheck batches, since its own may be atomic
 
     def has(self, capability: str) -> bool:
         """Return whether both sides listed the capability."""
@@ -272,6 +274,7 @@ def read_handshake(
         max_message_bytes=limit if is_int(limit) and limit > 0 else DEFAULT_LIMIT,
         params_schema=_schema(response, "params_schema", offered),
         config_schema=_schema(response, "config_schema", offered),
+        applies_together=response.get("applies_together") is True,
     )
 
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from typing import cast
 
 import msgspec
 
-from preflight.errors import PluginError, Reason
+from preflight.errors import ModuleError, PluginError, Reason
 from preflight.events import TaskProgress
 from preflight.events.masking import truncate
 from preflight.interfaces.module import TaskContext
@@ -63,6 +64,14 @@ def accept(response: Response, plugin: str, ctx: TaskContext, *, extended: bool)
     # Like a command's output, this stays as it is: the bus masks whatever a task shows of it.
     ctx.on_result(ctx.item_index, response.error or response.message, details.data)
     return details.needs_restart
+
+
+def failure_of(response: Response) -> ModuleError:
+    """Return the failure of a result that has an ``error``."""
+    failure = ModuleError(response.error)
+    with suppress(msgspec.ValidationError):
+        failure.depends_on = msgspec.convert(response.error_depends_on, tuple[str, ...])
+    return failure
 
 
 def _check_depth(value: object, depth: int) -> None:

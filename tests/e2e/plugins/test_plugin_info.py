@@ -138,18 +138,18 @@ def test_validate_checks_plugin_config(project: Path) -> None:
     plugin = project / "plugins" / "preflight-plugin-demo"
     plugin.write_text(CONFIGURED)
     plugin.chmod(0o755)
-    plugins: dict[str, object] = {"demo": {"config": {"url": 5}}}
+    plugins: dict[str, object] = {"demo": {"config": {"url": [5]}}}
     site = {"plugins": plugins, "tasks": [{"name": "One", "module": "demo"}]}
     (project / "site.yml").write_text(json.dumps(site))
     failed = preflight(project, "apply", "site.yml")  # and from now on the schema is known
-    assert (failed.code, "at /url: 5 is not of type 'string'" in failed.out) == (1, True)
+    assert (failed.code, "at /url: [5] is not of type 'string'" in failed.out) == (1, True)
     assert "SIGKILL" not in failed.out
     plugins["demos"] = {"config": {}}
     (project / "site.yml").write_text(json.dumps(site))
     completed = preflight(project, "validate", "site.yml")
     assert (completed.code, completed.out) == (2, "")
     assert completed.err.splitlines() == [
-        "site.yml: plugins.demo.config: at /url: 5 is not of type 'string'",
+        "site.yml: plugins.demo.config: at /url: [5] is not of type 'string'",
         "site.yml: plugins: unknown plugin 'demos'; did you mean 'demo'?",
     ]
     plugins.clear()

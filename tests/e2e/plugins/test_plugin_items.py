@@ -38,22 +38,19 @@ START = json.dumps({"a": 1, "b": 0, "log": ""})
 # The three ways in which later items are checked again.
 PLUGINS = {
     "recheck": SETTING,
-    "own batches": SETTING.replace(
+    "own checks": SETTING.replace(
         "serve(",
         """\
     def check_batch(self, ctx, items, handle, report):
         for item in reversed(items):
             report(item, self.check(ctx, item.args, handle))
-    def apply_batch(self, ctx, items, handle, report):
-        for item in reversed(items):
-            report(item, self.apply(ctx, item.args, handle))
 serve(""",
     ),
-    "older": SETTING.replace(
+    "unbatched": SETTING.replace(
         "serve(",
         """\
 from preflight_sdk import protocol
-protocol.EXTENSIONS = [name for name in protocol.EXTENSIONS if name != protocol.RECHECK]
+protocol.EXTENSIONS = [name for name in protocol.EXTENSIONS if name != protocol.BATCH]
 serve(""",
     ),
 }
@@ -77,12 +74,12 @@ def setting(path, item, **keys):
 
 
 @pytest.mark.parametrize(
-    ("plugin", "flags"), [("recheck", ()), ("own batches", ("--processes", "2")), ("older", ())]
+    ("plugin", "flags"), [("recheck", ()), ("own checks", ("--processes", "2")), ("unbatched", ())]
 )
 def test_loop_ends_like_separate_tasks(tmp_path, plugin, flags):
     choose, tasks, cases = random.Random(plugin).choice, [], range(24)
     for case in cases:
-        retries = choose([0, 0, 1])  # such a loop takes no batches; a failure would make it wait
+        retries = choose([0, 0, 1])  # a failure would make such a loop wait
         values, needs = ([0, 1], [""]) if retries else ([0, 1, 1, 2], ["", "", "a", "b"])
         items = [[choose("ab"), choose(values), choose(needs)] for _ in range(choose(range(1, 9)))]
         loop = {"for_each": items, "concurrency": choose([1, 4]), "retries": retries}
@@ -99,7 +96,7 @@ def test_loop_ends_like_separate_tasks(tmp_path, plugin, flags):
             if end["target"] == target and end["status"] != "skipped"
         ]
 
-    assert bool(uses(outcome, "recheck")) == (plugin != "older")
+    assert bool(uses(outcome, "recheck")) == (plugin != "unbatched")
     expected = ends("task_finished", "apart")
     assert {status for status, *_ in expected} == {"ok", "changed", "ignored"}
     assert ends("item_finished", "loop") == expected
@@ -123,7 +120,7 @@ def test_reviewed_loop_ends_with_its_last_item_and_registers_the_latest_check(tm
 @pytest.mark.parametrize(("needs_change", "calls"), [(False, 1), (True, 3)])
 def test_calls_do_not_grow_with_the_items(tmp_path, needs_change, calls):
     (tmp_path / "preflight.yml").write_text("{}")
-    write(tmp_path, probe(f"CheckResult({needs_change})", for_each=list(range(50))))
+    write(tmp_path, probe(f"CheckResult({needs_change})", for_each=list(range(50)), retries=2))
     assert uses(run(tmp_path), "batch") == calls
 
 
@@ -187,3 +184,65 @@ def test_timeout_in_a_recheck_batch_keeps_the_finished_items(tmp_path):
     assert statuses == ["changed", "changed", "cancelled", "cancelled"]
     end = events(outcome, "task_finished")[-1]
     assert (end["status"], end["reason"], uses(outcome, "recheck")) == ("failed", "timeout", 1)
+
+
+def test_own_apply_batch_gets_its_items_together_and_registers_their_results(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    own = """def apply_batch(self, ctx, items, handle, report):
+        for item in items:
+            report(item, ApplyResult(data={"among": [each.index for each in items]}))"""
+    check = "CheckResult({{ item }} != 1, data={'among': []})"
+    loop = probe(check, for_each=[0, 1, 2], register="r", retries=1)
+    write(tmp_path, loop, {"debug": {"msg": "{{ r.results[2].data | tojson }}"}}, declarations=own)
+    outcome = run(tmp_path)
+    assert json.loads(events(outcome, "task_finished")[1]["message"]) == {"among": [0, 2]}
+
+
+def test_failed_item_is_retried_before_the_next_one_runs(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    apply = (
+        "self.log.append({{ item }}) or "
+        "ApplyResult(str(self.log), error='busy' * (self.log == [0, 1, 2]))"
+    )
+    write(tmp_path, probe(apply=apply, for_each=[*range(40)], retries=1), declarations="log = []")
+    outcome = run(tmp_path)
+    ends = events(outcome, "item_finished")
+    assert [end["status"] for end in ends] == ["changed"] * 40
+    assert (ends[4]["message"], uses(outcome, "batch")) == ("[0, 1, 2, 2, 3, 4]", 6)
+
+
+def test_cached_schema_is_refreshed_before_it_refuses(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    (rooms := tmp_path / "rooms").write_text("Lobby")
+    schema = f"params_schema = dict(properties=dict(room=dict(enum=[open('{rooms}').read()])))"
+    write(tmp_path, {"module": "probe", "params": {"room": 101}}, declarations=schema)
+    preflight(tmp_path, "plugin", "list")
+    assert "is not one of ['Lobby']" in str(preflight(tmp_path, "validate", "site.yml"))
+    rooms.write_text("101")
+    assert events(run(tmp_path), "task_finished")[0]["status"] == "changed"
+
+
+def test_exception_waits_only_for_a_change_that_may_cure_it(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    for name in ("pending", "other"):
+        (tmp_path / name).write_text("broken")
+    statuses = {
+        "args['typo']": "failed",
+        f"int(handle.get_file('{tmp_path}/other'))": "failed",
+        "[handle.run_command('false'), typo]": "failed",
+        f"int(handle.get_file('{tmp_path}/pending'))": "ignored",
+        f"int(handle.get_optional_file('{tmp_path}/missing'))": "ignored",
+        "int(handle.run_command('false').stdout)": "ignored",
+        "CheckResult(False, error='not installed')": "ignored",
+    }
+    pending = probe(f"CheckResult(True, changes=[Change('{tmp_path}/pending', 'broken', '1')])")
+    write(tmp_path, pending, probe("{{ item }}", for_each=list(statuses)))
+    ends = events(run(tmp_path, "check"), "item_finished")
+    assert [end["status"] for end in ends] == list(statuses.values())
+
+
+def test_failure_after_long_output_quotes_its_last_line(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    script = "seq -f %0999g 1200; echo disk full; exit 3"
+    write(tmp_path, probe(f"handle.run_command('{script}', stream=True, check=True)"))
+    assert events(run(tmp_path), "task_finished")[0]["error"].endswith("disk full")

@@ -266,7 +266,17 @@ def _normalize(frame: Frame, request: Frame) -> Frame:
     if request.get("method") == "initialize" and isinstance(frame.get("result"), dict):
         offer = members(request.get("params"))
         return {**frame, "result": _negotiated(offer, members(frame["result"]))}
-    return frame
+    return members(_without_hints(frame))
+
+
+def _without_hints(value: object) -> object:
+    """Remove ``error_depends_on``, which the SDKs of earlier traces did not send."""
+    if isinstance(value, list):
+        return [_without_hints(entry) for entry in cast("list[object]", value)]
+    if isinstance(value, dict):
+        found = cast("Frame", value)
+        return {name: _without_hints(found[name]) for name in found if name != "error_depends_on"}
+    return value
 
 
 def _negotiated(offer: Frame, result: Frame) -> Frame:

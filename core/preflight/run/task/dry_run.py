@@ -45,12 +45,13 @@ def classify_failure(
         return "ignored", exc
     if exc.reason in (Reason.NOT_AS_REVIEWED, Reason.HALTED):
         return "failed", exc
-    obstacle = exc.obstacle
+    paths = (exc.obstacle,) if exc.obstacle else exc.depends_on
     is_about_result = exc.reason is Reason.UNHEALTHY or (
         exc.reason is Reason.ASSERTION_FAILED and spec.reads
     )
     may_be_resolved = (exc.reason in _IGNORABLE or is_about_result) and any(
-        not obstacle or reaches(change, path_resource(obstacle)) for change in unapplied
+        paths is None or any(reaches(change, path_resource(path)) for path in paths)
+        for change in unapplied
     )
     if may_be_resolved or (awaits_results and exc.reason is Reason.TEMPLATE_ERROR):
         message = f"{NOT_CHECKED_YET}: {exc.message}"

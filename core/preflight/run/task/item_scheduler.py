@@ -66,6 +66,7 @@ class ItemScheduler:
         on_disabled: Callable[[int], None],
         on_outdated: Callable[[int], None],
         concurrency: int,
+        retries: int,
         batchable: bool,
     ) -> None:
         self._module = module
@@ -75,6 +76,7 @@ class ItemScheduler:
         self._on_disabled = on_disabled
         self._on_outdated = on_outdated
         self._concurrency = concurrency
+        self._retries = retries
         self._batchable = batchable
         self._order = EffectIndex[int]()
         self._effects_of = effects_of

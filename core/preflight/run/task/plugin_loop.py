@@ -1,44 +1,39 @@
-"""Run a plugin's loop so that it ends as if its items had run one after another.
+"""Pass the items of a loop to a plugin, which batches and retries them in ``plugins/loop.py``.
 
-A plugin does not say what an item touches, so any change may outdate the checks of all later items.
-All items are first checked together, which is all that a loop in order needs. Then the changes are
-made one at a time, and an item is decided only by a check that is newer than the last change.
-
-A plugin with the ``recheck`` extension does that itself, in one call per window. For other plugins,
-the items after a change are checked in groups of 1, 2, 4 and so on. Few changes thus take few
-calls, and many changes waste few checks: at most one per item, on average.
+A plugin does not say what an item touches, so every check after the first change is provisional.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Awaitable, Callable, Generator, Sequence
-from contextlib import contextmanager
-from itertools import islice
+from collections.abc import Awaitable, Callable, Sequence
+from functools import cached_property
 
 from msgspec.structs import replace
 
-from preflight.errors import PreflightError, Reason
-from preflight.events import Phase
+from preflight.errors import Reason
 from preflight.interfaces.module import (
-    CheckResult,
     Item,
     ItemResult,
     ItemsModule,
+    LoopOptions,
     OnItemResult,
-    apply_item,
-    check_item,
 )
 from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler
+from preflight.run.task.retries import retry_delays
 
 
 class PluginLoopScheduler(ItemScheduler):
     """Passes the items of a loop to a plugin. Only their checks use ``concurrency``."""
 
-    _first_change: int | None = None  # the index of the first item that needs one
+    @cached_property
+    def _due(self) -> set[int]:
+        """The items whose check asks for a change, until a change outdates the checks."""
+        return set()
 
     async def _check_each(self, window: Sequence[Item], report: OnItemResult) -> None:
         """Report the checks in order. Those after the first change are provisional."""
+        assert isinstance(self._module, ItemsModule)
         unreported = deque(item.index for item in window)
         results: dict[int, ItemResult] = {}
 
@@ -46,13 +41,13 @@ class PluginLoopScheduler(ItemScheduler):
             results[result.index] = result
             while unreported and unreported[0] in results:
                 result = results.pop(unreported.popleft())
-                if self._first_change is not None:
+                if self._due:
                     result = replace(result, provisional=not _has_crashed(result))
-                elif _needs_change(result):
-                    self._first_change = result.index
+                if result.needs_change and result.failure is None:
+                    self._due.add(result.index)
                 report(result)
 
-        await self._send("check", window, collect)
+        await self._module.check_items(window, self._ctx, collect, self._options())
 
     async def apply(
         self,
@@ -61,92 +56,19 @@ class PluginLoopScheduler(ItemScheduler):
         report: OnItemResult,
     ) -> None:
         """Apply the items in order. They take no locks, so they bypass ``apply_item``."""
+        assert isinstance(self._module, ItemsModule)
         for window in self._windows(to_apply, report):
-            waiting = deque(window)
-            if waiting[0].index == self._first_change:
-                await self._send("apply", [waiting.popleft()], report)
-            waiting = deque(await self._delegate(list(waiting), report))
-            while waiting:
-                await self._make_next_change(waiting, report)
+            await self._module.apply_items(window, self._due, self._ctx, report, self._options())
+            self._due.clear()
 
-    async def _delegate(self, items: Sequence[Item], report: OnItemResult) -> Sequence[Item]:
-        """Let the plugin settle as many items as it can, and return the others."""
-        if not items or not isinstance(self._module, ItemsModule):
-            return items
-        for item in items:
-            self._on_outdated(item.index)
-        shared, concurrency = self._items.loop.shared, self._concurrency
-        with _failing_unreported(items, report) as on_result:
-            self.started.update(item.index for item in items)
-            left = await self._module.recheck_and_apply(
-                items, self._ctx, on_result, shared=shared, concurrency=concurrency
-            )
-            self.started.difference_update(item.index for item in left)
-            return left
-        return []
-
-    async def _make_next_change(self, waiting: deque[Item], report: OnItemResult) -> None:
-        """Settle the waiting items up to and including the next one that needs a change."""
-        size = 1
-        while waiting:
-            for result in await self._check_again(list(islice(waiting, size))):
-                item = waiting.popleft()
-                if _needs_change(result):
-                    await self._apply_checked(item, result, report)
-                    return
-                report(replace(result, changed=False))
-            size *= 2
-
-    async def _check_again(self, items: Sequence[Item]) -> list[ItemResult]:
-        for item in items:
-            self._on_outdated(item.index)
-        results: list[ItemResult] = []
-        await self._send("check", items, results.append)
-        return sorted(results, key=lambda result: result.index)
-
-    async def _apply_checked(self, item: Item, checked: ItemResult, report: OnItemResult) -> None:
-        """Apply an item, and report it with the diff of its latest check."""
-        check = CheckResult(needs_change=True, changes=checked.changes)
-        await self._send("apply", [item], lambda result: report(replace(result, check=check)))
-
-    async def _send(self, phase: Phase, items: Sequence[Item], report: OnItemResult) -> None:
-        """Check or apply items, and report each exactly once."""
-        module = self._module
-        if phase == "apply":
-            self.started.update(item.index for item in items)
-        with _failing_unreported(items, report) as on_result:
-            if isinstance(module, ItemsModule):
-                shared, concurrency = self._items.loop.shared, self._concurrency
-                await module.run_batch(
-                    items, phase, self._ctx, on_result, shared=shared, concurrency=concurrency
-                )
-                return
-            for item in items:  # the plugin is wrapped, as for ``retries``
-                if phase == "check":
-                    on_result(await check_item(item, module, self.context_for(item.index)))
-                else:
-                    await apply_item(item, module, self.context_for(item.index), on_result)
-
-
-@contextmanager
-def _failing_unreported(items: Sequence[Item], report: OnItemResult) -> Generator[OnItemResult]:
-    """Pass results on to ``report``. If the block fails, so do the items that have none."""
-    reported: set[int] = set()
-
-    def on_result(result: ItemResult) -> None:
-        reported.add(result.index)
-        report(result)
-
-    try:
-        yield on_result
-    except PreflightError as exc:
-        for item in items:
-            if item.index not in reported:
-                report(ItemResult(index=item.index, failure=exc))
-
-
-def _needs_change(result: ItemResult) -> bool:
-    return result.needs_change and result.failure is None
+    def _options(self) -> LoopOptions:
+        return LoopOptions(
+            shared=self._items.loop.shared,
+            concurrency=self._concurrency,
+            retry_delays=list(retry_delays(0 if self._ctx.dry_run else self._retries)),
+            on_outdated=self._on_outdated,
+            started=self.started,
+        )
 
 
 def _has_crashed(result: ItemResult) -> bool:

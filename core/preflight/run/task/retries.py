@@ -8,26 +8,15 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, NotStartedError, PreflightError, Reason
+from preflight.errors import ModuleError, NotStartedError, PreflightError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
+from preflight.interfaces.retries import is_transient, retry_notice
 
 T = TypeVar("T")
 
 FIRST_DELAY_S = 1.0
 """The delay before the first retry. It doubles each time, up to a minute."""
 _MAX_DELAY_S = 60.0
-# Other failures are permanent or unsafe to repeat: a wrong password may lock an account, and an
-# operation with an unknown outcome may already have happened.
-_TRANSIENT = frozenset(
-    {
-        Reason.MODULE_ERROR,
-        Reason.UNHEALTHY,
-        Reason.TARGET_ERROR,
-        Reason.TARGET_UNREACHABLE,
-        Reason.TIMEOUT,
-        Reason.PLUGIN_CRASHED,
-    }
-)
 
 
 def retry_delays(retries: int) -> Iterator[float]:
@@ -86,8 +75,8 @@ class RetryingModule:
             try:
                 return await work()
             except PreflightError as exc:
-                if exc.reason not in _TRANSIENT:
+                if not is_transient(exc):
                     raise
-                ctx.note(f"{exc.message} (retrying in {delay_s:g} s; attempts left: {left})")
+                ctx.note(retry_notice(exc, delay_s, left))
             await asyncio.sleep(delay_s)
         return await work()

@@ -28,6 +28,7 @@ from preflight.interfaces.module import (
     Args,
     CheckResult,
     ItemResult,
+    ItemsModule,
     Module,
     TaskContext,
     VerificationError,
@@ -285,9 +286,12 @@ class TaskRun:
             module = CommandModule(module, self._results)
         elif spec.read_only:
             module = ReadingModule(module, self._results)
-        if spec.retries:
+        if spec.retries and not self._takes_all_items(module):
             module = RetryingModule(module, spec.retries)
         return module
+
+    def _takes_all_items(self, module: Module) -> bool:
+        return self._inputs.items.is_loop and isinstance(module, ItemsModule)
 
     def _task_context(self, cancel_scope: CancelScope) -> TaskContext:
         context, items = self._context, self._inputs.items
@@ -341,8 +345,7 @@ class TaskRun:
                 module = CheckedThrough(module, partial(_known_check, rehearsed))
             elif self._check is not None:
                 module = CheckedThrough(module, self._check)
-        is_plugin_loop = items.is_loop and self._context.modules.is_plugin(spec.module)
-        scheduler = (PluginLoopScheduler if is_plugin_loop else ItemScheduler)(
+        scheduler = (PluginLoopScheduler if self._takes_all_items(module) else ItemScheduler)(
             module,
             items,
             ctx,
@@ -351,6 +354,7 @@ class TaskRun:
             on_disabled=reporter.disabled,
             on_outdated=self._results.forget,
             concurrency=spec.concurrency,
+            retries=spec.retries,
             batchable=items.is_loop and can_batch(spec, self._context),
         )
         return Pipeline(

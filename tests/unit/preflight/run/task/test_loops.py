@@ -40,6 +40,7 @@ from preflight.interfaces.module import (
     check_item,
 )
 from preflight.plan.planner import TargetPlan
+from preflight.plugins.module import PluginModule
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.template import Scope
@@ -79,10 +80,6 @@ class PerItemModule:
         return ApplyResult(message=f"{args['n']} done")
 
 
-class UnbatchedPlugin(PerItemModule):
-    """A plugin as the runner sees it in a task with retries."""
-
-
 class BatchModule(PerItemModule):
     """The same module with batch support."""
 
@@ -92,8 +89,10 @@ class BatchModule(PerItemModule):
         self.shared: frozenset[str] = frozenset()
         self._dies_after = dies_after
 
-    async def recheck_and_apply(self, items, *args, **kwargs):
-        return items
+    check_items, apply_items = PluginModule.check_items, PluginModule.apply_items
+
+    async def batching(self, ctx):
+        return "together"
 
     async def run_batch(
         self,
@@ -116,6 +115,11 @@ class BatchModule(PerItemModule):
                 await apply_item(item, self, ctx, report)
 
 
+class UnbatchedPlugin(BatchModule):
+    async def batching(self, ctx):
+        return "none"
+
+
 class Modules:
     def __init__(self, module: Module) -> None:
         self._module = module
@@ -127,7 +131,7 @@ class Modules:
         return Requirements()
 
     def is_plugin(self, name: str) -> bool:
-        return isinstance(self._module, ItemsModule | UnbatchedPlugin)
+        return isinstance(self._module, ItemsModule)
 
 
 def spec(items: object, **fields: object) -> TaskSpec:
@@ -300,15 +304,13 @@ def test_batch_module_checks_all_and_applies_only_due_items() -> None:
     run(module, spec(entries("ok", "change", "ok", "change")))
     assert module.batches == [
         ("check", [0, 1, 2, 3]),
-        ("apply", [1]),
-        ("check", [2]),
-        ("check", [3]),
-        ("apply", [3]),
+        ("apply", [1, 3]),
+        ("check", [2, 3]),
     ]
     assert module.shared == {"same"}
 
 
-@pytest.mark.parametrize(("changes", "calls"), [([], 1), ([0], 9), (range(100), 200)])
+@pytest.mark.parametrize(("changes", "calls"), [([], 1), ([0], 3), (range(100), 2)])
 def test_plugin_loop_takes_few_calls(changes, calls) -> None:
     module = BatchModule()
     run(module, spec(entries(*("change" if n in changes else "ok" for n in range(100)))))
