@@ -5,7 +5,7 @@ Slow imports are inside the functions, since every plugin imports this module.
 
 from __future__ import annotations
 
-from preflight_sdk.errors import HandleError
+from preflight_sdk.errors import HandleError, InvalidParams, NotFound
 from preflight_sdk.results import ApplyResult, Change, CheckResult
 
 TYPE_CHECKING = False
@@ -16,13 +16,16 @@ if TYPE_CHECKING:
     from preflight_sdk.handle import Handle
 
 _BOMS = {b"\xef\xbb\xbf": "utf-8", b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
+_DECLARATION = r"""(?i)(?:\A\s*<\?xml[^>]*\bencoding|<meta[^>]*\bcharset)\s*=\s*["']?([\w-]+)"""
+_PERMISSIONS = ("mode", "owner", "group")
 
 
 class FileEditor:
     """A plugin that passes a file's text to ``edit``, and makes the file equal what that returns.
 
     The plugin has the function's name. Its params are ``path`` and the function's other arguments,
-    with their types and defaults. The argument ``path`` gives that param a default.
+    with their types and defaults. The argument ``path`` gives that param a default. It also takes
+    ``mode``, ``owner``, ``group`` and ``show_diff``, unless the function uses those names.
     """
 
     supports_become = True
@@ -36,23 +39,61 @@ class FileEditor:
     def check(self, ctx: Context, args: dict[str, object], handle: Handle) -> CheckResult:
         """Report the lines that the function would change."""
         file, text = self._edit(args, handle)
-        if file.has(text):
+        if file.is_missing and not text:
+            # An unneeded change from absent to empty makes the host skip the task, with a warning.
+            is_intended = args.get("ensure") == "absent"
+            changes = [] if is_intended else [Change(file.path, None, "")]
+            return CheckResult(False, f"{file.path} does not exist", changes=changes)
+        changes = [] if file.has(text) else [file.change_to(text)]
+        mode, owner, group = self._permissions(args)
+        if mode or owner or group:
+            changes += handle.compare(file.path, mode=mode, owner=owner, group=group)
+        if not changes:
             return CheckResult(False, f"{file.path} is up to date")
-        return CheckResult(True, f"{file.path} differs", changes=[file.change_to(text)])
+        warnings = self._quoted_numbers(args, file.text, text)
+        return CheckResult(True, f"{file.path} differs", changes=changes, warnings=warnings)
 
     def apply(self, ctx: Context, args: dict[str, object], handle: Handle) -> ApplyResult:
         """Edit the file as it is now, and replace it atomically."""
         file, text = self._edit(args, handle)
-        if not file.has(text):
-            handle.put_file(file.path, file.encode(text))
+        data = file.raw if file.has(text) else file.encode(text)
+        if data is None:
+            return ApplyResult(error=f"{file.path} does not exist: check the path")
+        mode, owner, group = self._permissions(args)
+        if data != file.raw or mode or owner or group:
+            handle.put_file(file.path, data, mode=mode, owner=owner, group=group)
         return ApplyResult(f"edited {file.path}")
+
+    def _permissions(self, args: dict[str, object]) -> list[str | None]:
+        values = [None if name in self._arguments else args.get(name) for name in _PERMISSIONS]
+        return [None if value is None else str(value) for value in values]
+
+    def _quoted_numbers(self, args: dict[str, object], old: str, new: str) -> list[str]:
+        """Warn of a value such as 0.50, which a playbook keeps as text, if JSON gets it quoted."""
+        import re
+
+        return [
+            f'{name} is written as the text "{value}": for a number, write {float(value)}'
+            for name, value in args.items()
+            if isinstance(value, str)
+            and self.params.__annotations__[name] is not str
+            and re.fullmatch(r"-?\d+\.\d+0", value)
+            and new.lstrip().startswith(("{", "["))
+            and new.count(f'"{value}"') > old.count(f'"{value}"')
+        ]
 
     def _edit(self, args: dict[str, object], handle: Handle) -> tuple[_TextFile, str]:
         from preflight_sdk.params import load
 
         values = vars(load(self.params, args))
         file = _TextFile(values["path"], handle)
-        text = self._function(file.text, **{name: values[name] for name in self._arguments})
+        try:
+            text = self._function(file.text, **{name: values[name] for name in self._arguments})
+        except Exception as exc:
+            if not file.is_missing or isinstance(exc, InvalidParams):
+                raise
+            problem = f"{file.path} does not exist, and {self.name} cannot create it"
+            raise NotFound(f"{problem} ({type(exc).__name__}: {exc}): check the path") from exc
         if not isinstance(text, str):
             raise TypeError(f"{self.name} must return the new text, not {type(text).__name__}")
         return file, text.replace("\r\n", "\n")
@@ -63,17 +104,22 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
     from dataclasses import field, make_dataclass
     from inspect import signature
 
-    def with_default(value: object) -> object:
-        return field(default_factory=lambda: value)
+    def with_default(value: object, **metadata: str) -> object:
+        return field(default_factory=lambda: value, metadata=metadata)
 
     fields: dict[str, tuple[object, object]] = {"path": (str, path or field())}
     arguments = list(signature(edit, eval_str=True).parameters.values())[1:]
     for argument in arguments:
         kind = object if argument.annotation is argument.empty else argument.annotation
+        # In a settings file, a source is a value, which must not become a path of the controller.
+        metadata = {"format": "text"} if "source" in argument.name else {}
         if argument.default is argument.empty:
-            fields.setdefault(argument.name, (kind, field()))
+            fields.setdefault(argument.name, (kind, field(metadata=metadata)))
         else:
-            fields[argument.name] = kind, with_default(argument.default)
+            fields[argument.name] = kind, with_default(argument.default, **metadata)
+    for name in (*_PERMISSIONS, "show_diff"):
+        kind = str | int | None if name in _PERMISSIONS else bool | None
+        fields.setdefault(name, (kind, with_default(None, description="as for the module file")))
     params = make_dataclass(
         "Params", [(name, *rest) for name, rest in fields.items()], kw_only=True
     )
@@ -81,13 +127,25 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
     return params, [argument.name for argument in arguments]
 
 
+def _declared(text: str) -> str:
+    """Return the encoding that an XML or HTML file names, if that is a superset of ASCII."""
+    import re
+
+    found = re.search(_DECLARATION, text[:1024])
+    try:
+        return found[1] if found and "<a".encode(found[1]) == b"<a" else ""
+    except (LookupError, UnicodeError):
+        return ""
+
+
 class _TextFile:
     """A file of the target. In ``text``, every line ends with one newline character."""
 
     def __init__(self, path: str, handle: Handle) -> None:
         self.path = path
-        self._raw = handle.get_optional_file(path)
-        raw = self._raw or b""
+        self.raw = handle.get_optional_file(path)
+        self.is_missing = self.raw is None
+        raw = self.raw or b""
         self._bom = next((bom for bom in _BOMS if raw.startswith(bom)), b"")
         text, self._encoding = self._decode(raw[len(self._bom) :])
         if "\n" in text:
@@ -98,26 +156,30 @@ class _TextFile:
 
     def _decode(self, raw: bytes) -> tuple[str, str]:
         # Latin-1 takes any bytes and gives them back, so other code pages survive an edit too.
-        for encoding in [_BOMS[self._bom]] if self._bom else ["utf-8", "cp1252", "latin-1"]:
+        guesses = ["utf-8", _declared(raw.decode("latin-1")) or "cp1252", "cp1252", "latin-1"]
+        for encoding in [_BOMS[self._bom]] if self._bom else guesses:
             try:
                 text = raw.decode(encoding)
             except UnicodeDecodeError:
                 continue
-            if "\0" not in text:
+            if "\0" not in text and text.encode(encoding, "replace") == raw:
                 return text, encoding
         raise HandleError(f"{self.path} is not a text file: check the path, or save it as UTF-8")
 
     def encode(self, text: str) -> bytes:
         """Return text in the file's encoding, with its line ends."""
         text = text.replace("\n", "\r\n") if self._is_crlf else text
+        encoding = self._encoding
+        if (self.raw or b"").isascii():  # which fits any code page
+            encoding = _declared(text) or encoding
         try:
-            return self._bom + text.encode(self._encoding)
+            return self._bom + text.encode(encoding)
         except UnicodeEncodeError:
-            problem = f"{self.path} is in {self._encoding}, which cannot hold the new text"
+            problem = f"{self.path} is in {encoding}, which cannot hold the new text"
             raise HandleError(f"{problem}: save it as UTF-8") from None
 
     def has(self, text: str) -> bool:
-        return text == self.text or self.encode(text) == self._raw
+        return text == self.text or self.encode(text) == self.raw
 
     def change_to(self, text: str) -> Change:
         """Return only the lines that differ, since the others may be private."""
@@ -130,4 +192,4 @@ class _TextFile:
             if tag != "equal":
                 removed += old[start:end]
                 added += new[new_start:new_end]
-        return Change(self.path, None if self._raw is None else "".join(removed), "".join(added))
+        return Change(self.path, None if self.raw is None else "".join(removed), "".join(added))

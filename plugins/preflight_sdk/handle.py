@@ -22,7 +22,7 @@ from preflight_sdk.errors import (
     NotFound,
     too_large,
 )
-from preflight_sdk.protocol import COPY, FILE_ERRORS, FOLDERS, RESULTS, STREAM
+from preflight_sdk.protocol import COPY, FILE_ERRORS, FILES, FOLDERS, RESULTS, STREAM
 from preflight_sdk.results import Change, RunResult
 
 TYPE_CHECKING = False
@@ -53,6 +53,16 @@ _MAX_CHUNK_BYTES = 3 << 20  # 4 MiB of base64: efficient, but light on memory
 _ENVELOPE_BYTES = 1024
 _READ_BYTES = 1 << 20
 _PROGRESS_S = 0.1
+
+
+def _working_dir() -> str:
+    try:
+        return os.getcwd()
+    except OSError:
+        return ""
+
+
+_START = _working_dir()  # a plugin that leaves it means its relative paths in the new folder
 
 
 class Handle:
@@ -120,7 +130,14 @@ class Handle:
         return result
 
     def put_file(
-        self, path: str | PathLike[str], data: bytes | Reader, *, timeout: float | None = None
+        self,
+        path: str | PathLike[str],
+        data: bytes | Reader,
+        *,
+        mode: int | str | None = None,
+        owner: int | str | None = None,
+        group: int | str | None = None,
+        timeout: float | None = None,
     ) -> None:
         """Write a file on the target from bytes or a binary file.
 
@@ -130,7 +147,14 @@ class Handle:
         self._require_open()
         if isinstance(data, str):
             raise TypeError("put_file takes bytes, not text: pass text.encode()")
-        upload(self._port, fspath(path), data, self._operation_ctx(), timeout)
+        permissions = _permissions("put_file", mode, owner, group)
+        if permissions:
+            self._require_permissions()
+        upload(self._port, fspath(path), data, self._operation_ctx(), timeout, permissions)
+
+    def _require_permissions(self) -> None:
+        if not self._ctx.has_capability(FILES):
+            raise HandleError(f"mode, owner and group need a host with {FILES}: upgrade it")
 
     def put_folder(
         self,
@@ -220,7 +244,7 @@ class Handle:
     def compare(
         self,
         path: str | PathLike[str],
-        source: str | PathLike[str],
+        source: str | PathLike[str] | None = None,
         *,
         mode: int | str | None = None,
         owner: int | str | None = None,
@@ -228,14 +252,17 @@ class Handle:
         delete: bool = False,
         timeout: float | None = None,
     ) -> list[Change]:
-        """Return the changes that :meth:`copy` would make. A review then binds the source."""
+        """Return the changes that :meth:`copy` would make. A review then binds the source.
+
+        Without ``source``, only the permissions of the file ``path`` are compared.
+        """
         return self._copy("compare", path, source, mode, owner, group, delete, timeout)
 
     def _copy(
         self,
         method: str,
         path: str | PathLike[str],
-        source: str | PathLike[str],
+        source: str | PathLike[str] | None,
         mode: int | str | None,
         owner: int | str | None,
         group: int | str | None,
@@ -244,19 +271,16 @@ class Handle:
     ) -> list[Change]:
         if not self._ctx.has_capability(COPY):
             raise HandleError(f"{method} needs a host with {COPY}: upgrade it, or use put_file")
-        if not fspath(source):  # it would mean the whole working directory
+        params: dict[str, object] = {"path": fspath(path)}
+        if source is None:
+            self._require_permissions()
+        elif not fspath(source):  # it would mean a whole folder
             raise HandleError(f"{method}: the source is empty")
-        if isinstance(mode, int) and 0o777 < mode <= 777:
-            raise HandleError(
-                f'{method}: the number {mode} is mode {mode:o}: pass "0{mode}" or 0o{mode}'
-            )
-        texts = {
-            "mode": f"{mode:04o}" if isinstance(mode, int) else mode,
-            "owner": owner,
-            "group": group,
-        }
-        params: dict[str, object] = {"path": fspath(path), "source": abspath(expanduser(source))}
-        params |= {name: str(value) for name, value in texts.items() if value is not None}
+        elif self._ctx.has_capability(FILES) and _working_dir() == _START:
+            params["source"] = expanduser(source)  # the host looks it up
+        else:
+            params["source"] = abspath(expanduser(source))
+        params |= _permissions(method, mode, owner, group)
         if delete:
             params["delete"] = True
         if self._index is not None:
@@ -328,6 +352,18 @@ class Handle:
             raise HandleError("this call has been answered: its handle is closed")
 
 
+def _permissions(
+    method: str, mode: int | str | None, owner: int | str | None, group: int | str | None
+) -> dict[str, str]:
+    if isinstance(mode, int) and 0o777 < mode <= 777:
+        raise HandleError(
+            f'{method}: the number {mode} is mode {mode:o}: pass "0{mode}" or 0o{mode}'
+        )
+    octal = f"{mode:04o}" if isinstance(mode, int) else mode
+    values = {"mode": octal, "owner": owner, "group": group}
+    return {name: str(value) for name, value in values.items() if value is not None}
+
+
 def _exists_script(path: str, info: TargetInfo) -> str:
     if info.runtime_kind != "windows-powershell":
         return "test -e '" + path.replace("'", "'\\''") + "'"
@@ -358,20 +394,30 @@ def _text(wire: dict[str, object], name: str) -> str:
 
 
 def upload(
-    port: Port, path: str, data: bytes | Reader, ctx: Context, timeout: float | None
+    port: Port,
+    path: str,
+    data: bytes | Reader,
+    ctx: Context,
+    timeout: float | None,
+    permissions: dict[str, str] | None = None,
 ) -> None:
     """Write a file on the target. Raises HandleError or MessageTooLarge."""
+    permissions = permissions or {}
     if isinstance(data, bytes | bytearray | memoryview):
         if not port.has_chunks or len(data) <= _capacity(port, path):
-            port.request("put_file", {"path": path, "data": _encode_data(data)}, ctx, timeout)
+            port.request(
+                "put_file", {"path": path, "data": _encode_data(data), **permissions}, ctx, timeout
+            )
             return
         data = BytesIO(data)
     max_bytes = _chunk_size(port, path) if port.has_chunks else _capacity(port, path)
     head = _read(data, max_bytes + 1)
     if len(head) <= max_bytes:
-        port.request("put_file", {"path": path, "data": _encode_data(head)}, ctx, timeout)
+        port.request(
+            "put_file", {"path": path, "data": _encode_data(head), **permissions}, ctx, timeout
+        )
     elif port.has_chunks:
-        _put_chunks(port, path, _PrefixedReader(head, data), port.turn(ctx, timeout))
+        _put_chunks(port, path, _PrefixedReader(head, data), port.turn(ctx, timeout), permissions)
     else:
         size = len(head) + _count(data)
         raise MessageTooLarge(too_large("put_file", (size + 2) // 3 * 4, port.limit))
@@ -422,14 +468,16 @@ def _folders_without_files(root: str, files: list[str]) -> list[str]:
     return sorted(folders - used)
 
 
-def _put_chunks(port: Port, path: str, data: Reader, turn: Turn) -> None:
+def _put_chunks(
+    port: Port, path: str, data: Reader, turn: Turn, permissions: dict[str, str]
+) -> None:
     size = _chunk_size(port, path)
     offset = 0
     try:
         chunk = _read(data, size)
         while chunk:
             next_chunk = _read(data, size)
-            members = {"offset": offset, "final": not next_chunk}
+            members = {"offset": offset, "final": not next_chunk, **permissions}
             turn.request("put_file", {"path": path, "data": _encode_data(chunk), **members})
             offset += len(chunk)
             chunk = next_chunk

@@ -19,6 +19,7 @@ BECOME = "preflight-tui/become"
 RESULTS = "preflight-tui/results"
 FILE_ERRORS = "preflight-tui/file-errors"
 COPY = "preflight-tui/copy"
+FILES = "preflight-tui/files"
 RUN_TOKEN = "preflight-tui/run-token"
 STREAM = "preflight-tui/stream"
 RECHECK = "preflight-tui/recheck"
@@ -35,6 +36,7 @@ EXTENSIONS = (
     RESULTS,
     FILE_ERRORS,
     COPY,
+    FILES,
     RUN_TOKEN,
     STREAM,
     RECHECK,

@@ -128,7 +128,7 @@ class ApplyResult(_Value):
 
 
 class RunResult(_Value):
-    """The output and exit code of a script run on the target."""
+    """The output and exit code of a script run on the target. It is true if ``ok``."""
 
     __slots__ = ("_raw_stderr", "_raw_stdout", "exit_code", "stderr", "stdout")
 
@@ -146,6 +146,9 @@ class RunResult(_Value):
         self.exit_code = exit_code
         self._raw_stdout = _raw_if_different(stdout, stdout_bytes)
         self._raw_stderr = _raw_if_different(stderr, stderr_bytes)
+
+    def __bool__(self) -> bool:
+        return self.ok
 
     @property
     def ok(self) -> bool:

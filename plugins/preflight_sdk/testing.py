@@ -22,7 +22,7 @@ from preflight_sdk.context import Context
 from preflight_sdk.errors import NO_TARGET, Cancelled, Denied, HandleError, NotFound
 from preflight_sdk.handle import Handle, list_files
 from preflight_sdk.handlers import Batch, BatchRun
-from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, RESULTS
+from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, RESULTS
 from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
 
 if TYPE_CHECKING:
@@ -188,6 +188,7 @@ class Harness:
             RESULTS,
             FILE_ERRORS,
             COPY,
+            FILES,
             *([BECOME] if become else []),
         )
         self._config = config or {}
@@ -321,7 +322,7 @@ class Op:
         self.data = data
         self.source = source
         self.files = files or {}  # contents by relative path; "" is a source that is a file
-        self.options: Params = {}  # for copy and compare: mode, owner, group and delete
+        self.options: Params = {}  # mode, owner, group and delete
         self.become = ""
 
     def __repr__(self) -> str:
@@ -413,7 +414,7 @@ def op_of(method: str, params: Params) -> Op:
         path=text.get("path", ""),
         script=text.get("script", ""),
         data=a2b_base64(text.get("data", "")),
-        source=text.get("source", ""),
+        source=os.path.abspath(text["source"]) if "source" in text else "",
         files=files,
     )
     op.options = {

@@ -23,15 +23,26 @@ from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
 from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.interfaces.plugin_sources import (
+    DESTINATION_PARAM,
+    PATH_PARAM,
+    SOURCE_PARAM,
+    SourceLookup,
+    may_be_path,
+)
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import texts_in
+from preflight.project.nested import texts_in, texts_with_paths
 from preflight.project.parsing.text_file import decode, read_limited
-from preflight.project.playbook.model import TaskSpec, bundled_name, resolve_source
+from preflight.project.playbook.model import (
+    TaskSpec,
+    bundled_name,
+    playbook_folders,
+    resolve_source,
+)
 from preflight.project.playbook.used_vars import Text, referenced_strings
 from preflight.project.templating.scope import Scope, has_template
 from preflight.project.templating.secret_names import secret_names
-from preflight.run.inputs.task_inputs import SOURCE_PARAM
 from preflight.sources.digests import ListFolder
 from preflight.system import packed
 
@@ -146,15 +157,46 @@ class Dependencies:
                         self._add_whole(path)
 
     def _add_plugin_files(self, task: TaskSpec, scope: Scope) -> None:
-        """Add the existing paths that contain a slash, or whose param is named like a source."""
-        config = self._configs.get(task.module, {})
-        config_sources = [(key, value) for key, value in config.items() if SOURCE_PARAM.search(key)]
-        for param, value in (*task.params.items(), *config_sources):
-            for name in self._optional_names(task, value, scope):
-                is_source = SOURCE_PARAM.search(param) and name.strip(".")
-                path = _absolute(name, [self._start])
-                if ("/" in name or is_source) and packed.exists(path):
-                    self._add_whole(path)
+        """Add what the task's params name, and the sources in the plugin's config."""
+        lookup = SourceLookup(task.folders(self._playbook), self._start)
+        for keys, name in self._named_texts(task, task.params, scope):
+            self._add_plugin_file(task, keys, name, lookup)
+        lookup = SourceLookup(playbook_folders(self._playbook), self._start)
+        for keys, name in self._named_texts(task, self._configs.get(task.module, {}), scope):
+            if any(map(SOURCE_PARAM.search, keys)):
+                self._add_plugin_file(task, keys, name, lookup)
+
+    def _named_texts(
+        self, task: TaskSpec, params: Mapping[str, object], scope: Scope
+    ) -> Iterator[tuple[list[str], str]]:
+        """Yield each rendered text that could be a path, with the keys that lead to it."""
+        for outer, text in texts_with_paths((), dict(params)):
+            as_known = self._render(text, scope).value
+            with_defaults = self._render_with_defaults(task, text, scope).value
+            for keys, name in texts_with_paths(outer, [as_known, with_defaults]):
+                if name.strip(".") and may_be_path(name) and UNKNOWN not in name:
+                    yield [key for key in keys if isinstance(key, str)], name
+
+    def _add_plugin_file(
+        self, task: TaskSpec, keys: Sequence[str], name: str, lookup: SourceLookup
+    ) -> None:
+        """Add what exists. A bare word means a folder only in a param named like a source."""
+
+        def warn(message: str) -> None:
+            if PATH_PARAM.match(keys[-1]) and task.problem(message) not in self.warnings:
+                self.warnings.append(task.problem(message))
+
+        paths = {lookup.find(name, warn)}
+        if bundled_name(name):  # it may be meant on the target
+            if any(map(packed.exists, paths)):
+                warn(f"{name} is not bundled: if the plugin reads it, write a relative path")
+            return
+        if not PATH_PARAM.match(keys[-1]):  # the plugin may open it by the name as written
+            paths.add(_absolute(name, [self._start]))
+        is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
+        if is_path or not DESTINATION_PARAM.search(keys[-1]):
+            for path in filter(packed.exists if is_path else packed.isfile, paths):
+                self._add_whole(path)
 
     def _item_scopes(self, task: TaskSpec, required: list[str]) -> Iterator[Scope]:
         """Return the scopes of the loop items that are known without the target."""

@@ -31,6 +31,7 @@ from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.own_files import own_digests
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.trace import WireTrace
+from preflight.project.playbook.model import playbook_folders
 from preflight.project.settings import Settings
 from preflight.project.templating.template import Scope, render
 from preflight.run.context import RunContext, StateStore
@@ -133,6 +134,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             settings=self.settings,
             run=self.run,
             config_of=config_of,
+            config_folders=playbook_folders(self.playbook),
             descriptors=DescriptorCache(),
             trace=trace,
             prestarter=prestarter,

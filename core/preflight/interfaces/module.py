@@ -433,7 +433,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     message: str = ""
     failure: PreflightError | None = None
     changes: list[Change] = []
-    check: CheckResult | None = None  # not set for the items of a batch
+    check: CheckResult | None = None  # in a batch, set only for the items that have changes
     changed: bool = True  # see ApplyResult
     needs_restart: bool | None = None  # see CheckResult
     provisional: bool = False  # an earlier item may invalidate this check

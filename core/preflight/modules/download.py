@@ -72,6 +72,7 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import Applied, Diff, StateModule
@@ -98,7 +99,6 @@ from preflight.modules.support.params import (
     refuse_windows_path,
 )
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.redaction import is_private_mode
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.target_files import (
     diff_leftover,

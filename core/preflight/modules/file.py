@@ -48,6 +48,7 @@ from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import Args, FileContent, FileForecast, Requirements, TaskContext
+from preflight.interfaces.redaction import is_private_mode, redact_content
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
@@ -97,7 +98,6 @@ from preflight.modules.support.params import (
     validate_access,
 )
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.redaction import is_private_mode, redact_content
 from preflight.modules.support.target_files import (
     diff_leftover,
     has_leftover,

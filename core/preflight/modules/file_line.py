@@ -95,6 +95,7 @@ from preflight.interfaces.module import (
     Requirements,
     TaskContext,
 )
+from preflight.interfaces.redaction import redact_content, without_context
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
@@ -129,7 +130,6 @@ from preflight.modules.support.params import (
     refuse_windows_path,
 )
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.redaction import redact_content
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.support.validator import check_validator, expect_valid
@@ -330,7 +330,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             redact_content(change, ctx, private=private, show_diff=show_diff) for change in changes
         ]
         if ctx.run_has_secrets and not show_diff:
-            return [_without_context(change) for change in changes]
+            return [without_context(change) for change in changes]
         return changes
 
     async def change(
@@ -374,14 +374,6 @@ def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:
 def _shared_lines(first: list[bytes], second: list[bytes]) -> int:
     pairs = enumerate(zip(first, second, strict=False))
     return next((index for index, (a, b) in pairs if a != b), min(len(first), len(second)))
-
-
-def _without_context(change: Change) -> Change:
-    if change.before is None or change.after is None:
-        return change
-    old, new = Counter(change.before.splitlines()), Counter(change.after.splitlines())
-    removed, added = ("\n".join([*lines.elements(), ""]) for lines in (old - new, new - old))
-    return Change(path=change.path, before=removed, after=added)
 
 
 def _claims(args: Args) -> Iterator[Claim]:

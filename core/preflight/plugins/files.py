@@ -2,21 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import posixpath
+import shutil
 import stat
 from base64 import b64encode
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
-from shlex import quote
+from tempfile import TemporaryDirectory
+from typing import IO
 
 import msgspec
 
 from preflight.errors import PreflightError, TargetError
+from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
-from preflight.plugins.protocol import CopyParams
+from preflight.plugins.file_rules import SCANNED_BYTES, FileRules
+from preflight.plugins.privacy import is_windows, quote_path
+from preflight.plugins.protocol import CopyParams, PutFileParams
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
 from preflight.scripting.posix import FOLLOW, IS_MISSING
 from preflight.system import packed
@@ -78,7 +84,7 @@ async def failure_kind(path: str, ctx: TaskContext, *, write: bool) -> str:
     """Ask the target why a file could not be read or written; return "" for any other cause."""
     if "\0" in path:
         return ""
-    if ctx.target.info.runtime_kind == "windows-powershell":
+    if is_windows(ctx):
         if write and ctx.dry_run:  # only an attempt would tell
             return ""
         encoded = b64encode(path.encode()).decode()
@@ -86,39 +92,98 @@ async def failure_kind(path: str, ctx: TaskContext, *, write: bool) -> str:
         script = f"$path = {text}; $write = ${write}{_WINDOWS_CAUSE}"
     else:
         flag = "yes" if write else ""
-        script = f"path={_quote_path(path)} write={flag} links=0{_POSIX_CAUSE}"
+        script = f"path={quote_path(path)} write={flag} links=0{_POSIX_CAUSE}"
     with suppress(PreflightError):
         kind = (await ctx.exec(script, short=True)).text.strip()
         return kind if kind in (NOT_FOUND, DENIED) else ""
     return ""
 
 
+def permissions_of(params: CopyParams | PutFileParams) -> dict[str, object]:
+    options = {"mode": params.mode, "owner": params.owner, "group": params.group}
+    return {name: value for name, value in options.items() if value is not None}
+
+
+async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskContext) -> None:
+    """Serve ``put_file``. With permissions, the module ``file`` does it."""
+    args = {"dest": params.path, **permissions_of(params)}
+    if not permissions_of(params):
+        await ctx.put_file(params.path, data)
+    elif isinstance(data, bytes):
+        await ctx.run_builtin("file", {**args, "content": data}, _for_builtin(ctx), True)
+    else:
+        with TemporaryDirectory() as folder:
+            source = await asyncio.to_thread(_saved_in, folder, data)
+            await ctx.run_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
+    if params.mode is None:
+        await FileRules.of(ctx).warn_if_exposed(params.path, _head(data), ctx)
+
+
+def _saved_in(folder: str, data: IO[bytes]) -> str:
+    path = Path(folder, "content")
+    data.seek(0)
+    try:
+        with path.open("wb") as file:
+            shutil.copyfileobj(data, file)
+        path.chmod(0o644)  # its folder is private, and a private source would be warned of
+    except OSError as exc:
+        message = f"put_file: the controller cannot buffer the file: {exc.strerror}"
+        raise RpcError(OP_FAILED, message) from exc
+    return str(path)
+
+
+def _head(data: bytes | IO[bytes]) -> bytes:
+    if isinstance(data, bytes):
+        return data
+    data.seek(0)
+    return data.read(SCANNED_BYTES)
+
+
+def _for_builtin(ctx: TaskContext) -> TaskContext:
+    # A review binds the plugin's own result and the source, but not this inner check.
+    return msgspec.structs.replace(ctx, review=NO_REVIEW, used_secrets=())
+
+
 async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> bytes:
     """Serve ``compare``, or with ``apply`` ``copy``, through the module ``file`` or ``sync``."""
-    source = Path(params.source)
-    module = "sync" if _is_folder(params) else "file"
-    options = {name: getattr(params, name) for name in ("mode", "owner", "group")}
-    args = {"src": params.source, "dest": params.path}
-    args |= {name: value for name, value in options.items() if value is not None}
+    ctx = ctx if params.index is None else ctx.for_item(params.index)
+    if params.source is not None:
+        changes = await _copy(params, params.source, ctx, apply=apply)
+    elif apply or not permissions_of(params):
+        raise RpcError(INVALID_PARAMS, "source is missing")
+    else:
+        args = {"dest": params.path, "create_only": True, **permissions_of(params)}
+        check = await ctx.run_builtin("file", args, _for_builtin(ctx), False)
+        changes = [change for change in check.changes if change.path != params.path]
+    FileRules.of(ctx).note_builtin(changes)
+    return msgspec.json.encode({"changes": changes})
+
+
+async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool) -> list[Change]:
+    if not name or "\0" in name:
+        raise RpcError(INVALID_PARAMS, f"source {name!r} is not a path")
+    rules = FileRules.of(ctx)
+    source = rules.find_source(name, ctx)
+    module = "sync" if _is_folder(source) else "file"
+    args = {"src": str(source), "dest": params.path, **permissions_of(params)}
     if module == "sync":
-        args |= {"delete": params.delete}
-    inner = ctx if params.index is None else ctx.for_item(params.index)
-    # A review binds the plugin's own result and the source, but not this inner check.
-    inner = msgspec.structs.replace(inner, review=NO_REVIEW, used_secrets=())
-    await ctx.review.bind_source(inner.item_index, params.path, source)
-    check = await ctx.run_builtin(module, args, inner, apply)
-    await ctx.review.bind_source(inner.item_index, params.path, source)
-    return msgspec.json.encode({"changes": inner.visible_changes(check)})
+        args["delete"] = params.delete
+    else:
+        args["show_diff"] = rules.show_diff(ctx.item_index)
+    await ctx.review.bind_source(ctx.item_index, params.path, source)
+    check = await ctx.run_builtin(module, args, _for_builtin(ctx), apply)
+    await ctx.review.bind_source(ctx.item_index, params.path, source)
+    if check.forecast and params.mode is None and not ctx.unapplied:
+        await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)
+    return ctx.visible_changes(check)
 
 
-def _is_folder(params: CopyParams) -> bool:
-    if not os.path.isabs(params.source) or "\0" in params.source:
-        raise RpcError(INVALID_PARAMS, f"source {params.source!r} is not an absolute path")
+def _is_folder(source: Path) -> bool:
     try:
-        return stat.S_ISDIR(packed.stat(params.source).st_mode)
+        return stat.S_ISDIR(packed.stat(source).st_mode)
     except OSError as exc:
         kind = {FileNotFoundError: NOT_FOUND, PermissionError: DENIED}
-        message = f"can't read {params.source!r} on the controller: {exc.strerror}"
+        message = f"can't read {str(source)!r} on the controller: {exc.strerror}"
         cause = next((name for error, name in kind.items() if isinstance(exc, error)), "")
         raise RpcError(OP_FAILED, message, cause) from exc
 
@@ -129,7 +194,7 @@ async def put_folder_elevated(
     """Create a folder file by file, since the transport's fast way does not elevate."""
 
     async def run(script: str) -> None:
-        result = await ctx.exec(f"p={_quote_path(path)} t={_quote_path(temporary)}\n{script}")
+        result = await ctx.exec(f"p={quote_path(path)} t={quote_path(temporary)}\n{script}")
         if result.exit_code:
             raise TargetError(f"can't write {path!r}: {result.error_text.strip()}")
 
@@ -146,7 +211,3 @@ async def put_folder_elevated(
         except OSError as exc:
             raise TargetError(f"can't read the source of {path!r}: {name}: {exc.strerror}") from exc
     await run(absent + 'mv "$t" "$p"')
-
-
-def _quote_path(path: str) -> str:
-    return quote(path if path.startswith("/") else f"./{path}")

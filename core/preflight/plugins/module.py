@@ -24,6 +24,7 @@ from preflight.interfaces.module import (
 )
 from preflight.plugins.batch import Batch, split_batches
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.file_rules import FileRules, with_file_rules
 from preflight.plugins.loop import Batching, PluginLoop
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.protocol import RECHECK, BatchResponse, CheckResponse, Response
@@ -52,12 +53,13 @@ class PluginModule:
             raise failure_of(response)
         if response.needs_change is None:
             raise self._protocol_error(raw, "check", "needs_change (true or false) is missing")
-        return CheckResult(
+        check = CheckResult(
             needs_change=response.needs_change,
             message=response.message,
             changes=response.changes,
             needs_restart=needs_restart,
         )
+        return await FileRules.of(ctx).applied_to(check, ctx)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Let the plugin make the change."""
@@ -147,16 +149,22 @@ class PluginModule:
         remaining = {item.index: item for item in valid}
         if session.supports_batches:
             limit = session.connection.peer.machine.peer_limit
-            merged = [Item(item.index, session.call_args(item.args)) for item in valid]
+            merged = [self._as_sent(item, session, ctx) for item in valid]
             for batch in split_batches(
                 merged, shared=shared, concurrency=concurrency, limit_bytes=limit, flags=flags
             ):
-                await self._send_batch(method, batch, ctx, report)
+                async with with_file_rules(report, ctx) as on_result:
+                    await self._send_batch(method, batch, ctx, on_result)
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
                 if batch.pending or batch.has_stopped:
                     break
         return list(remaining.values())
+
+    def _as_sent(self, item: Item, session: Session, ctx: TaskContext) -> Item:
+        schema = session.handshake.params_schema
+        args = FileRules.of(ctx).prepare(item.index, item.args, schema, self._plugin.start, ctx)
+        return Item(item.index, session.call_args(args))
 
     def _valid_items(
         self, session: Session, items: Sequence[Item], report: OnItemResult

@@ -16,13 +16,22 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
-from preflight.plugins.files import NOT_FOUND, copy_source, failure_kind, put_folder_elevated
+from preflight.plugins.file_rules import FileRules
+from preflight.plugins.files import (
+    NOT_FOUND,
+    copy_source,
+    failure_kind,
+    permissions_of,
+    put_folder_elevated,
+    write_file,
+)
 from preflight.plugins.long_output import run_streamed
 from preflight.plugins.protocol import (
     BYTES,
     CHUNKS,
     COPY,
     FILE_ERRORS,
+    FILES,
     FOLDERS,
     PARENT,
     STREAM,
@@ -286,6 +295,8 @@ class OperationServer:
             ctx.warn(_WROTE_IN_DRY_RUN)
         if capability := _CAPABILITY_OF.get(request.method):
             self._activity.count(capability)
+        if isinstance(params, PutFileParams) and permissions_of(params):
+            self._activity.count(FILES)
         try:
             return await self._transfer(request.method, params, ctx)
         except PreflightError as exc:
@@ -307,15 +318,17 @@ class OperationServer:
             case CopyParams():
                 return await copy_source(params, ctx, apply=method == "copy")
             case GetFileParams():
+                FileRules.of(ctx).note_read(params.path, b"", ctx)  # even if it is missing
                 max_bytes = (self._peer_limit() - _ENVELOPE_BYTES) // 4 * 3  # allow for base64
                 if params.offset is not None:
                     return await self._chunks.get(params, ctx, max_bytes)
                 data = await ctx.get_file(params.path, limit_bytes=max_bytes)
+                FileRules.of(ctx).note_read(params.path, data, ctx)
                 return msgspec.json.encode({"data": data})
             case PutFileParams() if params.offset is not None:
                 await self._chunks.put(params, ctx)
             case PutFileParams():
-                await ctx.put_file(params.path, params.data)
+                await write_file(params, params.data, ctx)
             case PutFolderParams():
                 _check_relative_paths(params.names)
                 if ctx.become is None:
@@ -416,7 +429,7 @@ class ChunkedTransfers:
         if chunk.final:
             self._activity.count(CHUNKS)
             try:
-                await ctx.put_file(chunk.path, file)
+                await write_file(chunk, file, ctx)
             finally:
                 self._discard_upload()
 
@@ -438,6 +451,8 @@ class ChunkedTransfers:
         _, file, size = self._download
         file.seek(offset)
         data = file.read(min(chunk.max_bytes or max_bytes, max_bytes))
+        if offset == 0:
+            FileRules.of(ctx).note_read(chunk.path, data, ctx)
         eof = offset + len(data) >= size
         if offset == 0 and not eof:
             self._activity.count(CHUNKS)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from functools import partial
+from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING
 
@@ -14,6 +15,7 @@ import msgspec
 from preflight.errors import PluginError, Reason
 from preflight.events import Event, PluginFailed, PluginWarning
 from preflight.interfaces.module import Args, TaskContext
+from preflight.interfaces.plugin_sources import SourceLookup
 from preflight.interfaces.target import Device, FolderTarget
 from preflight.plugins import timeouts
 from preflight.plugins.descriptors import DescriptorCache
@@ -42,6 +44,7 @@ class PluginPool:
         settings: Settings,
         run: RunData | None = None,
         config_of: Callable[[str], Mapping[str, object]] = lambda plugin: {},
+        config_folders: Sequence[Path] = (),
         descriptors: DescriptorCache | None = None,
         trace: WireTrace | None = None,
         prestarter: Prestarter | None = None,
@@ -51,6 +54,7 @@ class PluginPool:
         self._settings = settings
         self._run = run
         self._config_of = config_of
+        self._config_folders = config_folders  # searched for the sources that a config names
         self._descriptors = descriptors
         self._trace = trace
         self._prestarter = prestarter or Prestarter(settings)
@@ -98,9 +102,13 @@ class PluginPool:
         Raises :class:`PluginError`; invalid params are rejected before anything is sent. A crash
         fails only the current call, and the next one gets a new process until the third crash.
         """
+        from preflight.plugins.file_rules import FileRules
+
         async with self._locks[plugin.name]:
             session = await self.session(plugin, ctx)
             args = self.validate(session, args)
+            schema = session.handshake.params_schema
+            args = FileRules.of(ctx).prepare(ctx.item_index, args, schema, plugin.start, ctx)
             try:
                 return session, await session.call(method, args, ctx)
             except PluginError as exc:
@@ -150,7 +158,9 @@ class PluginPool:
             )
             return args, []
 
-    def _on_handshake(self, plugin: DiscoveredPlugin, handshake: Handshake, config: Args) -> Args:
+    def _on_handshake(
+        self, plugin: DiscoveredPlugin, ctx: TaskContext, handshake: Handshake, config: Args
+    ) -> Args:
         """Cache the handshake, and return the config as the plugin's schema types it."""
         if self._descriptors is not None:
             self._descriptors.put(plugin, handshake)
@@ -158,7 +168,8 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
-        return config
+        lookup = SourceLookup(self._config_folders or [ctx.folder], plugin.start or Path())
+        return lookup.with_full_paths(config, handshake.config_schema, ctx.warn)
 
     async def session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
         """Return the plugin's session, starting it if necessary. Raises :class:`PluginError`."""
@@ -216,7 +227,7 @@ class PluginPool:
                 config=self._config_of(plugin.name),
                 capabilities=capabilities,
                 run=self._run,
-                on_handshake=partial(self._on_handshake, plugin),
+                on_handshake=partial(self._on_handshake, plugin, ctx),
             )
         except PluginError as exc:
             self._failed[plugin.name] = exc

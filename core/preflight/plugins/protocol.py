@@ -39,6 +39,7 @@ FILE_ERRORS = "preflight-tui/file-errors"
 COPY = "preflight-tui/copy"
 RUN_TOKEN = "preflight-tui/run-token"
 STREAM = "preflight-tui/stream"
+FILES = "preflight-tui/files"
 RECHECK = "preflight-tui/recheck"
 
 HOST_CAPABILITIES: tuple[str, ...] = (
@@ -53,6 +54,7 @@ HOST_CAPABILITIES: tuple[str, ...] = (
     RESULTS,
     FILE_ERRORS,
     COPY,
+    FILES,
     RUN_TOKEN,
     STREAM,
     RECHECK,
@@ -162,6 +164,9 @@ class PutFileParams(msgspec.Struct, frozen=True):
     data: bytes
     offset: _Bytes | None = None
     final: bool = False
+    mode: str | None = None
+    owner: str | None = None
+    group: str | None = None
     parent: int | None = None
 
 
@@ -175,10 +180,13 @@ class PutFolderParams(msgspec.Struct, frozen=True):
 
 
 class CopyParams(msgspec.Struct, frozen=True):
-    """A file or folder on the controller, and its place on the target."""
+    """A file or folder on the controller, and its place on the target.
+
+    Without ``source``, only the permissions of the file ``path`` are meant.
+    """
 
     path: str
-    source: str
+    source: str | None = None
     mode: str | None = None
     owner: str | None = None
     group: str | None = None

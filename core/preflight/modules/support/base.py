@@ -20,9 +20,9 @@ from preflight.interfaces.module import (
     TaskContext,
     VerificationError,
 )
+from preflight.interfaces.redaction import redact_old_text
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.redaction import redact_old_text
 from preflight.modules.support.script_output import expect
 
 P = TypeVar("P")

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from preflight.interfaces.module import Args, TaskContext
+from preflight.interfaces.redaction import readable_secret_warning
 from preflight.modules.file import EMPTY, DesiredFile, FileModule
 from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.content import put_content
@@ -54,8 +55,7 @@ class WindowsFile(FileModule):
         is_exposed = not (state.private or file.params.only_access)
         # An earlier task of a dry run may restrict the folder.
         if diff.steps.get("write") and ctx.used_secrets and is_exposed and not ctx.unapplied:
-            problem = f"{file.path} gets a secret, but every account can read it"
-            warnings.append(f"{problem}: set access and only_access on its folder")
+            warnings.append(readable_secret_warning(file.path, windows=True))
         return warnings
 
     async def change(

@@ -18,6 +18,7 @@ from preflight.plugins.protocol import (
     COPY,
     DEVICE,
     FILE_ERRORS,
+    FILES,
     RESULTS,
     DeviceInfo,
     as_list,
@@ -35,7 +36,7 @@ RESPONSE_TIMEOUT_S = 10.0
 """The response timeout in seconds, equal to the default ``init_timeout``."""
 
 OPS = ("run_command", "put_file", "get_file", "compare", "copy")
-ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY)
+ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES)
 """The extensions that every test offers, since a plugin may depend on them."""
 _CALLS = ("check", "apply", "check_batch", "apply_batch")
 TARGET = msgspec.to_builtins(LINUX)

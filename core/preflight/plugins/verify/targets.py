@@ -301,6 +301,8 @@ def _failure(exc: Exception) -> OperationError:
 
 def _source_files(params: Mapping[str, object]) -> dict[str, bytes]:
     """Return the content of a copy's files, by their path on the target."""
+    if "source" not in params:  # it compares only permissions
+        return {}
     path, source = _text(params, "path"), Path(_text(params, "source"))
     try:
         if not source.is_dir():

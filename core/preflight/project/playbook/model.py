@@ -208,6 +208,11 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         return Problem(f"task {self.name!r}: {message}", file=file, line=self.line)
 
 
+def playbook_folders(playbook: Path) -> Sequence[Path]:
+    """Return the directories to search for a source that a playbook names outside its tasks."""
+    return _source_folders((), playbook)
+
+
 @lru_cache(maxsize=256)
 def _source_folders(files: tuple[Path, ...], playbook: Path) -> tuple[Path, ...]:
     others = playbook.parent, project_of(playbook.parent)

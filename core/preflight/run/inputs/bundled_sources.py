@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from preflight.errors import ModuleError
+from preflight.interfaces.plugin_sources import may_be_path
 from preflight.project.nested import texts_in
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
@@ -36,7 +37,11 @@ async def unpack_for_plugin(inputs: TaskInputs, config_scope: Scope) -> None:
     values: list[object] = [args for _, args in inputs.items.runnable()]
     values.append(render(inputs.module.config, config_scope))
     for name in sorted(set(texts_in(values))):
-        if name and "\0" not in name and packed.exists(path := inputs.resolve(name)):
+        if not name or not may_be_path(name):
+            continue
+        as_written = inputs.module.working_dir / name
+        places = {inputs.resolve(name), inputs.resolve_in_config(name), as_written}
+        for path in filter(packed.exists, places):
             try:
                 await run_in_thread(partial(packed.unpack, path), abandon_on_cancel=False)
             except OSError as exc:

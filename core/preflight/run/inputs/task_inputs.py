@@ -9,7 +9,6 @@ again, to notice a late edit.
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -18,9 +17,16 @@ from typing import NamedTuple
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
+from preflight.interfaces.plugin_sources import (
+    DESTINATION_PARAM,
+    PATH_PARAM,
+    SOURCE_PARAM,
+    SourceLookup,
+    may_be_path,
+)
 from preflight.project.nested import texts_in
 from preflight.project.parsing.text_file import decode, read_limited
-from preflight.project.playbook.model import TaskSpec, resolve_source
+from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
 from preflight.project.templating.scope import Scope
 from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems
@@ -35,10 +41,6 @@ from preflight.sources.digests import (
 )
 from preflight.system import packed
 
-# Plugins do not declare their inputs, so the name of a param is the only hint.
-SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
-_DESTINATION_PARAM = re.compile(r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|out|output|log)($|_)")
-_MAX_PATH_CHARS = 1024
 _MAX_NAMED_FILES = 1000  # beyond it, a refusal names only the source folder
 
 
@@ -117,9 +119,14 @@ class TaskInputs:
 
     def resolve(self, name: str) -> Path:
         """Return the path at which the module would look for a source now."""
+        folders = self.spec.folders(self._playbook)
         if self.is_plugin:
-            return self.module.working_dir / os.path.expanduser(name)
-        return resolve_source(name, self.spec.folders(self._playbook))
+            return SourceLookup(folders, self.module.working_dir).find(name)
+        return resolve_source(name, folders)
+
+    def resolve_in_config(self, name: str) -> Path:
+        """Return the path of a source that a plugin's config names."""
+        return SourceLookup(playbook_folders(self._playbook), self.module.working_dir).find(name)
 
     def sources(self, args: Args) -> Iterator[tuple[str, str]]:
         """Yield the param and the name of each file or folder that the module may read."""
@@ -130,6 +137,13 @@ class TaskInputs:
             for name in filter(None, texts_in(value)):
                 if param in self.module.sources or self._exists(name, is_source=is_source):
                     yield param, name
+                    if self.is_plugin and not PATH_PARAM.match(param):
+                        yield from ((param, other) for other in self._namesakes(name))
+
+    def _namesakes(self, name: str) -> list[str]:
+        """Return the other file that a plugin gets if it opens ``name`` itself, if there is one."""
+        path = os.path.abspath(self.module.working_dir / name)
+        return [path] if packed.exists(path) and Path(path) != self.resolve(name) else []
 
     def source_names(self) -> dict[str, list[str]]:
         """Return the names of the sources of all items by param, as far as they are known."""
@@ -200,11 +214,11 @@ class TaskInputs:
     def _may_be_source(self, param: str) -> bool:
         # On a local target a destination is a controller path too, and earlier tasks may change it.
         is_local = self.scope.target.get("transport") == "local"
-        return self.is_plugin and not (is_local and _DESTINATION_PARAM.search(param))
+        return self.is_plugin and not (is_local and DESTINATION_PARAM.search(param))
 
     def _exists(self, name: str, *, is_source: bool) -> bool:
         """Return whether a string that need not be a path names something on the controller."""
-        if not name.strip("./\\~") or len(name) > _MAX_PATH_CHARS or "\n" in name or "\0" in name:
+        if not name.strip("./\\~") or not may_be_path(name):
             return False
         if not is_source and (os.path.isabs(name) or name.startswith("~")):
             return False

@@ -10,10 +10,10 @@ from collections.abc import Collection
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
+from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.redaction import is_private_mode
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
 from preflight.modules.support.transfer.staging import disk_bytes, staged_name

@@ -1,0 +1,69 @@
+"""Keep secrets out of diffs, including those that masking does not know.
+
+A task may have written a secret whose value this controller has never seen, or has no key for.
+A file's content is therefore hidden if the file is private. Other free text, such as a cron job,
+has no mode to go by: its old value is hidden in any project that has or had secrets.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from preflight.events import Change
+from preflight.events.masking.credentials import has_credential
+from preflight.interfaces.module import TaskContext
+
+_OLD_VALUE = "(old value hidden)"
+
+
+def is_private_mode(mode: int | None) -> bool:
+    """Return whether a POSIX mode denies reading to other users."""
+    return mode is not None and not mode & 0o004
+
+
+def redact_content(
+    change: Change, ctx: TaskContext, *, private: bool, show_diff: bool | None
+) -> Change:
+    """Replace sensitive content with placeholders; ``show_diff`` overrides the decision."""
+    if show_diff is None:
+        text = f"{change.before or ''}\n{change.after or ''}"
+        show_diff = not (private or ctx.used_secrets or is_sensitive(text, ctx))
+    return change if show_diff else hidden(change)
+
+
+def is_sensitive(text: str, ctx: TaskContext) -> bool:
+    """Return whether text has a known secret, or something that looks like one."""
+    return ctx.mask(text) != text or has_credential(text)
+
+
+def hidden(change: Change, *, can_show: bool = True) -> Change:
+    """Replace both sides with placeholders. ``can_show`` means that the task takes show_diff."""
+    hint = "; set show_diff: true to see it" if can_show else ""
+    return Change(
+        path=change.path,
+        before=None if change.before is None else f"(old content hidden{hint})",
+        after=None if change.after is None else f"(new content hidden{hint})",
+    )
+
+
+def readable_secret_warning(path: str, *, windows: bool) -> str:
+    problem = f"{path} gets a secret, but every account can read it"
+    if windows:
+        return f"{problem}: set access and only_access on its folder"
+    return f"{problem}: set mode: '0600', or another explicit mode"
+
+
+def without_context(change: Change) -> Change:
+    """Keep only the lines that differ, since another task may keep a secret in the others."""
+    if change.before is None or change.after is None:
+        return change
+    old, new = Counter(change.before.splitlines()), Counter(change.after.splitlines())
+    removed, added = ("\n".join([*lines.elements(), ""]) for lines in (old - new, new - old))
+    return Change(path=change.path, before=removed, after=added)
+
+
+def redact_old_text(change: Change, ctx: TaskContext) -> Change:
+    """Hide free text that is replaced or removed, if it may have been written from a secret."""
+    if change.before and (ctx.run_has_secrets or has_credential(change.before)):
+        return Change(path=change.path, before=_OLD_VALUE, after=change.after)
+    return change

@@ -1,0 +1,241 @@
+"""Hold a plugin's diffs and writes to the rules of ``file`` and ``file_line``.
+
+A change is about a file if its ``path`` is absolute, or starts with a file that the task has read.
+Its content is shown only once the target has said that every account can read that file. That takes
+one more round trip, and only for a check that has a diff. Any other change, such as a projector's
+input, is hidden only if it looks like a credential.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections import deque
+from collections.abc import AsyncGenerator, Collection, Iterable
+from contextlib import asynccontextmanager
+from pathlib import Path
+from typing import cast
+
+from msgspec.structs import replace
+
+from preflight.events import Change
+from preflight.events.masking.credentials import has_credential
+from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
+from preflight.interfaces.plugin_sources import SourceLookup
+from preflight.interfaces.redaction import (
+    hidden,
+    is_private_mode,
+    is_sensitive,
+    readable_secret_warning,
+    redact_content,
+    without_context,
+)
+from preflight.interfaces.target import NO_SHELL
+from preflight.plugins.privacy import is_windows, public_files
+from preflight.project.nested import as_dict
+
+SCANNED_BYTES = 256 * 1024
+"""How much of a file is searched for secrets."""
+
+_ABSOLUTE = re.compile(r"/|\\\\|[A-Za-z]:[/\\]")
+_DIGEST = re.compile(r"(sha256 [0-9a-f]{64}(, \d+ bytes)?)?")
+_OCTAL = re.compile(r"[0-7]{3,5}")
+_PERMISSIONS = (" (mode)", " (owner)", " (group)")
+_AFTER_NAME = re.compile(r"$|[ :#\[]")
+
+
+class FileRules:
+    """What the host has learned about the files of one task on one target."""
+
+    def __init__(self) -> None:
+        self._working_dir = Path()
+        self._params: Collection[str] | None = None  # None if the plugin has no schema
+        self._show_diff: dict[int, bool] = {}  # by item, like the next
+        self._modes: dict[int, str] = {}
+        self._read: set[str] = set()
+        self._private: set[str] = set()  # at any time during the task
+        self._from_builtins: set[Change] = set()  # already redacted
+        self._warned: set[str] = set()
+
+    @staticmethod
+    def of(ctx: TaskContext) -> FileRules:
+        if __name__ not in ctx.loop_notes:
+            ctx.loop_notes[__name__] = FileRules()
+        return cast("FileRules", ctx.loop_notes[__name__])
+
+    def prepare(
+        self, index: int, args: Args, schema: object, working_dir: Path | None, ctx: TaskContext
+    ) -> dict[str, object]:
+        """Note an item's params, and return them with the sources that they name looked up."""
+        self._working_dir = working_dir or Path()
+        self._params = as_dict(as_dict(schema).get("properties")) if schema else None
+        if isinstance(show_diff := args.get("show_diff"), bool):
+            self._show_diff[index] = show_diff
+        if _OCTAL.fullmatch(mode := str(args.get("mode"))):
+            self._modes[index] = mode
+        return self._lookup(ctx).with_full_paths(args, schema, lambda text: self.warn(text, ctx))
+
+    def find_source(self, name: str, ctx: TaskContext) -> Path:
+        return self._lookup(ctx).find(name, lambda text: self.warn(text, ctx))
+
+    def _lookup(self, ctx: TaskContext) -> SourceLookup:
+        return SourceLookup([ctx.folder, *ctx.more_folders], self._working_dir)
+
+    def warn(self, message: str, ctx: TaskContext) -> None:
+        """Warn once, although the check and the apply both meet the cause."""
+        if message not in self._warned:
+            self._warned.add(message)
+            ctx.warn(message)
+
+    def show_diff(self, index: int) -> bool | None:
+        return self._show_diff.get(index)
+
+    def note_read(self, path: str, data: bytes, ctx: TaskContext) -> None:
+        """Note a file's content, since the plugin's diff may have only a part of it."""
+        self._read.add(path)
+        if is_sensitive(_as_text(data), ctx):
+            self._private.add(path)
+
+    def note_builtin(self, changes: Iterable[Change]) -> None:
+        """Note the changes of ``compare``, which the plugin may pass on."""
+        self._from_builtins.update(changes)
+
+    async def warn_if_exposed(self, path: str, data: bytes, ctx: TaskContext) -> None:
+        """Warn if a file that is written without a mode shows a secret to every account."""
+        text = _as_text(data)
+        if ctx.mask(text) != text and await public_files([path], ctx):
+            self._warn_of_secret(path, ctx)
+
+    def _warn_of_secret(self, path: str, ctx: TaskContext) -> None:
+        message = readable_secret_warning(path, windows=is_windows(ctx))
+        takes_mode = is_windows(ctx) or "mode" in (self._params or ())
+        self.warn(message if takes_mode else f"{message}, where the plugin writes it", ctx)
+
+    async def applied_to(self, check: CheckResult, ctx: TaskContext) -> CheckResult:
+        """Return a check with the diff that may be shown."""
+        public = await public_files(self.files_in(check.changes, ctx), ctx)
+        return self.judge(check, ctx.item_index, public, ctx)
+
+    def files_in(self, changes: Iterable[Change], ctx: TaskContext) -> list[str]:
+        """Return the files whose content the changes would show."""
+        files = {self._file_of(change, ctx) for change in changes if self._has_content(change)}
+        return sorted(files - {""})
+
+    def judge(
+        self, check: CheckResult, index: int, public: Collection[str], ctx: TaskContext
+    ) -> CheckResult:
+        """Like :meth:`applied_to`, once it is known which files are ``public``."""
+        if not check.changes:
+            return check
+        missing = [each.path for each in check.changes if (each.before, each.after) == (None, "")]
+        if missing and not check.needs_change:
+            if not ctx.unapplied:  # an earlier task of a dry run may create it
+                self.warn(f"{missing[0]} does not exist, so it is not edited: check the path", ctx)
+            return replace(check, changes=[], cannot_tell=True)
+        new_values = {change.path: change.after for change in check.changes}
+        shown: list[Change] = []
+        for change in check.changes:
+            if not self._has_content(change):
+                shown.append(change)
+            elif file := self._file_of(change, ctx):
+                mode = new_values.get(f"{file} (mode)") or self._modes.get(index, "")
+                if file not in public or (_OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))):
+                    self._private.add(file)
+                elif not mode and self._would_expose(change.after or "", ctx):
+                    self._warn_of_secret(file, ctx)
+                shown.append(self._shown_content(change, file, index, ctx))
+            else:
+                shown.append(self._shown_setting(change, index, ctx))
+        return replace(check, redacted=shown)
+
+    def _would_expose(self, text: str, ctx: TaskContext) -> bool:
+        # A plugin without the param may choose a mode in its apply.
+        is_mode_known = is_windows(ctx) or "mode" in (self._params or ())
+        return ctx.dry_run and not ctx.unapplied and is_mode_known and ctx.mask(text) != text
+
+    def _has_content(self, change: Change) -> bool:
+        if change in self._from_builtins or change.path.endswith(_PERMISSIONS):
+            return False
+        return not all(_DIGEST.fullmatch(side or "") for side in (change.before, change.after))
+
+    def _file_of(self, change: Change, ctx: TaskContext) -> str:
+        path = change.path
+        if ctx.target.info.runtime_kind == NO_SHELL or "\0" in path:
+            return ""
+        starts = [path[: end.start()] for end in _AFTER_NAME.finditer(path)]
+        read = next((start for start in reversed(starts) if start in self._read), "")
+        return read or (path if _ABSOLUTE.match(path) else "")
+
+    def _shown_content(self, change: Change, file: str, index: int, ctx: TaskContext) -> Change:
+        if (show_diff := self.show_diff(index)) is True:
+            return change
+        lines = without_context(change)
+        may_remove_secret = ctx.run_has_secrets and bool(lines.before) and not lines.after
+        private = file in self._private or may_remove_secret
+        if redact_content(change, ctx, private=private, show_diff=show_diff) is not change:
+            return self._hidden(change)
+        return lines if ctx.run_has_secrets else change
+
+    def _shown_setting(self, change: Change, index: int, ctx: TaskContext) -> Change:
+        show_diff = self.show_diff(index)
+        if show_diff is None:
+            show_diff = not has_credential(f"{change.path}={change.before}\n{change.after}")
+        return ctx.hide_replaced_secrets([change])[0] if show_diff else self._hidden(change)
+
+    def _hidden(self, change: Change) -> Change:
+        return hidden(change, can_show=self._params is None or "show_diff" in self._params)
+
+
+@asynccontextmanager
+async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenerator[OnItemResult]:
+    """Pass a batch's results on in order, each with the diff that may be shown.
+
+    The results that arrive while the target is being asked share the next round trip. If the block
+    is cancelled or fails, those that still wait are reported with their content hidden.
+    """
+    rules, waiting = FileRules.of(ctx), deque[ItemResult]()
+    askers: list[asyncio.Task[None]] = []
+
+    def pass_on(count: int, public: Collection[str]) -> None:
+        for _ in range(count):
+            result = waiting.popleft()
+            if _changes_of(result):
+                check = result.check or CheckResult(
+                    needs_change=result.needs_change, message=result.message, changes=result.changes
+                )
+                result = replace(result, check=rules.judge(check, result.index, public, ctx))
+            report(result)
+
+    async def ask() -> None:
+        while count := len(waiting):
+            changes = [change for result in waiting for change in _changes_of(result)]
+            pass_on(count, await public_files(rules.files_in(changes, ctx), ctx))
+
+    def on_result(result: ItemResult) -> None:
+        waiting.append(result)
+        if len(waiting) > 1:
+            return
+        if rules.files_in(_changes_of(result), ctx):
+            askers.append(asyncio.create_task(ask()))
+        else:
+            pass_on(1, ())
+
+    try:
+        yield on_result
+        await asyncio.gather(*askers)
+    finally:
+        stopping = [asker for asker in askers if asker.cancel()]
+        pass_on(len(waiting), ())
+        if stopping:
+            await asyncio.wait(stopping)
+
+
+def _changes_of(result: ItemResult) -> list[Change]:
+    return (result.check or result).changes
+
+
+def _as_text(data: bytes) -> str:
+    """Return the start of a text file, or "" for a binary one."""
+    is_utf16 = data.startswith((b"\xff\xfe", b"\xfe\xff"))
+    text = data[:SCANNED_BYTES].decode("utf-16" if is_utf16 else "utf-8", "replace")
+    return "" if "\0" in text else text
