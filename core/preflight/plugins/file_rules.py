@@ -64,10 +64,10 @@ class FileRules:
         return cast("FileRules", ctx.loop_notes[__name__])
 
     def prepare(
-        self, index: int, args: Args, schema: object, working_dir: Path | None, ctx: TaskContext
+        self, index: int, args: Args, schema: object, working_dir: str | None, ctx: TaskContext
     ) -> dict[str, object]:
         """Note an item's params, and return them with the sources that they name looked up."""
-        self._working_dir = working_dir or Path()
+        self._working_dir = Path(working_dir or "")
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
             self._show_diff[index] = show_diff

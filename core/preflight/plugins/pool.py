@@ -168,7 +168,7 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
-        lookup = SourceLookup(self._config_folders or [ctx.folder], plugin.start or Path())
+        lookup = SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
         return lookup.with_full_paths(config, handshake.config_schema, ctx.warn)
 
     async def session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:

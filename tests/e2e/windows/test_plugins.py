@@ -107,12 +107,14 @@ def test_copy_and_file_errors(server, tmp_path):
     (tmp_path / "media").mkdir()
     (tmp_path / "media/film").write_text("new")
     reads = [f"{drive}/ProgramData{name}" for name in ("/it's \u2019gone", "/no/folder", "")]
-    kinds = probe(f"CheckResult(False, ' '.join(kind(handle.get_file, p) for p in {reads}))")
+    names = f"' '.join(kind(handle.get_file, p) for p in {reads})"
+    kinds = probe(f"CheckResult(False, {names}, changes=[Change({reads[0]!r}, None, 'text')])")
     copies = [copying(f"{drive}/ProgramData/{name}", repr(name)) for name in ("media", "site.yml")]
     write(tmp_path, kinds, *copies)
     write_project(tmp_path, server, kinds, *copies)
     for status in ("changed", "ok"):
         first, *rest = events(run(tmp_path), "task_finished")
         assert first["message"] == "NotFound NotFound HandleError"
+        assert first["changes"][0]["after"] == "text"
         assert [event["status"] for event in rest] == [status] * 2, rest
     assert (folder / "media/film").read_text() == "new"

@@ -1,5 +1,7 @@
 """A plugin from one function of a file's text."""
 
+import json
+
 import pytest
 
 from preflight_sdk import Change, FileEditor
@@ -30,6 +32,45 @@ def test_file_keeps_its_form_and_shows_only_changed_lines(encoding, end):
 def test_missing_file_is_created_only_with_content():
     assert editor(None).check().result.changes == (Change("/f", None, "b\n"),)
     assert not editor(None, lambda text: text).check().needs_change
+
+
+def setting(text, value):
+    return json.dumps({**json.loads(text), "v": value})
+
+
+def test_missing_file_is_never_up_to_date():
+    result = editor(None, lambda text: text).check().result
+    assert (result.message, result.changes) == ("/f does not exist", (Change("/f", None, ""),))
+    assert "/f does not exist" in editor(None, setting).check({"value": 1}).error
+    assert not editor(None, lambda text, ensure: text).check({"ensure": "absent"}).result.changes
+
+
+@pytest.mark.parametrize(
+    ("declared", "old", "encoding"),
+    [
+        ("windows-1252", "", "cp1252"),
+        ("iso-8859-15", "é", "iso-8859-15"),
+        ("windows-1252", "é", "utf-8"),
+        ("utf-16", "", "utf-8"),
+        ("unknown", "", "utf-8"),
+    ],
+)
+def test_declared_encoding_is_used_unless_the_bytes_contradict_it(declared, old, encoding):
+    head = f'<?xml version="1.0" encoding="{declared}"?>{old}\n'
+    plugin = editor(f"{head}a\n".encode(encoding))
+    plugin.apply({"to": "ü€"})
+    assert plugin.target.files["/f"] == f"{head}ü€\n".encode(encoding)
+
+
+def test_number_that_reaches_json_as_text_is_warned_of():
+    (warning,) = editor(b"{}", setting).check({"value": "0.50"}).result.warnings
+    assert warning.endswith("for a number, write 0.5")
+    assert not editor(b"{}", setting).check({"value": 0.5}).result.warnings
+
+
+def test_own_argument_named_mode_is_no_permission():
+    plugin = editor(b"a\n", lambda text, mode: mode)
+    assert plugin.apply({"mode": "dark", "owner": 0}).ops[-1].options == {"owner": "0"}
 
 
 def test_text_without_a_last_newline_converges():

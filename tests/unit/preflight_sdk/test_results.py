@@ -34,3 +34,8 @@ def test_equality_and_repr() -> None:
     assert repr(ApplyResult("m")) == "ApplyResult(error='', message='m')"
     assert RunResult().ok
     assert not RunResult(exit_code=1).ok
+
+
+def test_command_result_is_true_only_on_success():
+    assert RunResult()
+    assert not RunResult("output", exit_code=1)

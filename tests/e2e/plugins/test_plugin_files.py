@@ -1,0 +1,127 @@
+"""Where a plugin's sources are looked up, and what becomes of a missing or large file."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.support.command import preflight
+from tests.support.probe_plugin import events, probe, run, write
+
+pytestmark = pytest.mark.slow
+
+EDITOR = """\
+#!/usr/bin/env python3
+from preflight_sdk import FileEditor, serve
+def swap(text, source: str):
+    return text.replace("old", source)
+serve(FileEditor(swap, version="1"))
+"""
+
+
+def create(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
+        (folder / name).chmod(0o755)
+
+
+def warnings(outcome):
+    return [event["summary"] for event in events(outcome, "diagnostic")]
+
+
+def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_path):
+    project, out = tmp_path / "project", tmp_path / "out"
+
+    def task(code, **params):
+        return {"module": "probe", "params": {"apply": f"({code}, ApplyResult())[1]", **params}}
+
+    def opening(name, path, **params):
+        return task(f"handle.put_file('{out}/{name}', open({path}, 'rb'))", **params)
+
+    tasks = [
+        opening("opened", "args['src']", src="film"),
+        opening("nested", "args['files'][0]['src']", files=[{"src": "film"}]),
+        {**opening("looped", "args['src']", src="{{ item }}"), "for_each": ["film", "film"]},
+        opening("configured", "ctx.config['source']"),
+        opening("fallback", "args['src']", src="only-here"),
+        task(f"handle.copy('{out}/copied', args['logo'])", logo="logo"),
+        {"module": "signage_sync", "params": {"source": "media", "dest": f"{out}/media"}},
+        {"uses": "own/show"},
+    ]
+    names = ("film", "logo", "media/synced")
+    files = {f"{room}/{name}": room for room in ("lobby", "other") for name in names}
+    action = {"name": "own/show", "tasks": [opening("action", "args['src']", src="film")]}
+    files |= {
+        "preflight.yml": {},
+        "other/only-here": "other",
+        "actions/own/show/action.yml": action,
+        "actions/own/show/film": "action",
+        "lobby/site.yml": {"plugins": {"probe": {"config": {"source": "film"}}}, "tasks": tasks},
+    }
+    create(project, files)
+    write(project)
+    shutil.copy(
+        Path(__file__).parents[3] / "plugins/preflight-plugin-signage_sync", project / "plugins"
+    )
+    expected = dict.fromkeys(("opened", "nested", "looped", "configured", "copied"), "lobby")
+    expected |= {"synced": "lobby", "fallback": "other", "action": "action"}
+
+    def apply(folder, *args):
+        outcome = preflight(folder, "apply", *args, "--output", "json")
+        assert outcome.code == 0, outcome
+        assert {p.name: p.read_text() for p in out.rglob("*") if p.is_file()} == expected
+        shutil.rmtree(out)
+        return outcome
+
+    start, playbook = project / "other", "../lobby/site.yml"
+    (warning,) = warnings(apply(start, playbook))
+    assert "only-here was found only in the current folder" in warning
+
+    assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
+    assert preflight(start, "check", playbook, "--save", "review").code == 0
+    (project / "lobby/film").write_text("edited")
+    assert "film" in preflight(start, "apply", "--reviewed", "review").out
+    assert not out.exists()
+
+    params = json.dumps({"src": "site.yml", "check": "CheckResult(False, 'got ' + args['src'])"})
+    typed = preflight(project / "lobby", "plugin", "run", "probe", "--params", params)
+    assert "got site.yml" in typed.out
+
+    shutil.rmtree(project)
+    apply(tmp_path, "--bundle", str(next(tmp_path.glob("*.zip"))))
+
+
+def test_edit_of_a_missing_file_is_skipped_unless_an_earlier_task_creates_it(tmp_path):
+    def swap(name, **keys):
+        return {"module": "swap", "params": {"path": f"{tmp_path}/{name}", "source": "v"}, **keys}
+
+    tasks = [
+        swap("typo"),
+        {"file": {"dest": f"{tmp_path}/made", "content": "old\n"}},
+        swap("{{ item }}", for_each=["made", "gone"]),
+    ]
+    files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks}, "room/v": ""}
+    create(tmp_path, {**files, "plugins/preflight-plugin-swap": EDITOR})
+    checked = preflight(tmp_path, "check", "room/site.yml", "--save", "review", "--output", "json")
+    assert [text.split()[0] for text in warnings(checked)] == [f"{tmp_path}/typo"]
+    applied = preflight(tmp_path, "apply", "--reviewed", "review", "--output", "json")
+    assert events(applied, "task_finished")[0]["status"] == "skipped"
+    assert [event["status"] for event in events(applied, "item_finished")] == ["changed", "skipped"]
+    assert f"{tmp_path}/gone does not exist" in warnings(applied)[-1]
+    assert (tmp_path / "made").read_text() == "v\n"
+
+
+def test_chunks_take_a_mode_and_only_private_settings_are_hidden(tmp_path):
+    create(tmp_path, {"preflight.yml": {}})
+    file = tmp_path / "large"
+    put = f"handle.put_file('{file}', __import__('io').BytesIO(bytes(7 << 20)), mode=0o600)"
+    changes = f"[Change(p, 'a', 'b') for p in ('input', 'password', '{file} [wifi] pin')]"
+    check = f"handle.get_file('{file}') and CheckResult(True, changes={changes})"
+    write(tmp_path, probe(apply=f"{put} or ApplyResult()"), probe(check))
+    outcome = run(tmp_path)
+    assert (file.stat().st_size, file.stat().st_mode & 0o777) == (7 << 20, 0o600)
+    shown = events(outcome, "task_finished")[1]["changes"]
+    assert [change["before"] == "a" for change in shown] == [True, False, False]
+    assert not warnings(outcome)
