@@ -103,6 +103,7 @@ class Engine:
         vault.mask_with(self.bus.hide)
         self._plans = decrypt_plan_secrets(prepared.plans, vault, prepared.playbook)
         self._rollout = None if request.dry_run else prepared.plan_rollout()
+        self._may_forget_handlers = self._rollout is not None and prepared.may_forget_handlers()
         self._rollout_of_apply = None
         if request.dry_run and request.health == "auto":
             with suppress(ConfigError):  # a check does not depend on its waves
@@ -412,6 +413,7 @@ class Engine:
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
             rollout=self._rollout,
+            may_forget_handlers=self._may_forget_handlers,
             rollout_of_apply=self._rollout_of_apply,
             started_by=_operator(),
             sources=task_sources(prepared.playbook),

@@ -50,6 +50,7 @@ from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
+from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
@@ -165,6 +166,14 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             past_applies(self.project.folder, self.playbook.path), targets
         )
         return plan_waves(options, self.project, targets, unproven, passed)
+
+    def may_forget_handlers(self) -> bool:
+        """Return whether neither a record nor a review can tell which on_change tasks are due."""
+        has_handlers = any(task.on_change for task in self.playbook.main_tasks)
+        if not has_handlers or self.request.review is not None:
+            return False
+        runs = list_runs(self.project.folder)
+        return not any(run.started and run.started.mode == "apply" for run in runs)
 
     def warnings(self) -> list[Problem]:
         """Return the warnings about the project and playbook. They do not prevent a run."""

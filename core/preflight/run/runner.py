@@ -65,6 +65,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     has_health: bool = False
     health_only: bool = False
     lacks_approved_target: bool = False
+    may_forget_handlers: bool = False
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
 
@@ -102,7 +103,12 @@ class Runner:
 
             concurrency = max(1, options.concurrency)
             self._rollout = Rollout(
-                options.rollout, self._runs, self._barriers, context, concurrency
+                options.rollout,
+                self._runs,
+                self._barriers,
+                context,
+                concurrency,
+                may_forget_handlers=options.may_forget_handlers,
             )
 
     async def run(self) -> int:

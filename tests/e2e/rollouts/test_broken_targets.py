@@ -144,3 +144,11 @@ def test_a_dead_screen_without_a_cache_does_not_stop_its_removal(site):
         site.write(name, "")
     assert "Done, but 1 is unhealthy." in site.apply(code=1)
     assert site.showing("new") == "abc"
+
+
+def test_only_a_fresh_checkout_warns_that_a_restart_may_be_due(site):
+    site.configure({**sh("true"), "on_change": ["Show"]})
+    site.edit("preflight.yml", '"name": "a"', '"name": "new"')
+    assert "keep .preflight/" not in site.apply()
+    site.forget()
+    assert "keep .preflight/" in site.apply()

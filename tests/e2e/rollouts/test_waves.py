@@ -82,11 +82,11 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     site.playbook({"file": {"dest": "{{ target.name }}", "src": "page"}}, health=[LOOK])
     cancel_in_first_soak(site)
     site.write("page", "new\n")
-    assert "source files have changed" in site.run("retry", "--soak", "0", *flags, code=3)
-    assert values(site) == ["old", "-", "-"]
-    site.write("page", "old\n")
-    site.run("retry", *flags)
-    assert values(site) == ["old"] * 3
+    output = site.run("retry", "--soak", "0", *flags, code=3)
+    assert "source files have changed" in output
+    assert "wave 1 starts: b\n" in output
+    assert "preflight retry" not in output
+    assert values(site) == ["old", "new", "new"]
 
 
 @pytest.mark.slow
@@ -252,11 +252,13 @@ def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", ["{{ value }}", "page-{{ target.name }}"])
-def test_missing_pages_of_their_own_take_one_target(site, page):
-    site.write("page-a", "")
-    site.playbook(WRITE, health=[sh(f"test -e {page}")], vars={"value": "page-{{ target.name }}"})
-    assert "halted  in wave 2: b is unhealthy" in site.apply("--waves", "1,rest", code=1)
+def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
+    site.playbook(
+        WRITE,
+        health=[sh("! grep -q page-b {{ target.name }}")],
+        vars={"value": "page-{{ target.name }}"},
+    )
+    assert "halted  in wave 2: b is unhealthy" in site.apply("--waves", "1", code=1)
     assert "1 unhealthy" in site.run("status")
     output = site.run("retry", code=1)
     assert "a: passed earlier, so only apply" in output

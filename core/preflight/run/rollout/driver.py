@@ -46,6 +46,10 @@ from preflight.run.scheduling.barriers import Barriers
 
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
+_NO_RECORD = (
+    "no earlier apply is recorded, so preflight cannot tell whether an on_change task failed "
+    "and is still due; keep .preflight/ between runs"
+)
 
 
 class Rollout:
@@ -58,7 +62,10 @@ class Rollout:
         barriers: Barriers,
         context: RunContext,
         concurrency: int,
+        *,
+        may_forget_handlers: bool,
     ) -> None:
+        self._may_forget_handlers = may_forget_handlers
         self._plan = plan
         self._runs = runs
         self._barriers = barriers
@@ -327,6 +334,8 @@ class Rollout:
         gone = set(self._unreachable)
         offline = [m.name for m in members if m.name in gone or m.state is State.OFFLINE]
         self._emit(RolloutPlanned(waves=waves, in_order=in_order, offline=offline))
+        if in_order and self._may_forget_handlers:
+            self._emit(Diagnostic(level="warning", summary=_NO_RECORD))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]
