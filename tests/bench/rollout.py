@@ -1,7 +1,7 @@
 """Compare a rollout that has nothing to change with a ``check`` plus a ``health``.
 
 One OpenSSH server plays all targets. The health check is cheap, so that it cannot hide the cost of
-the look. The exit code is 1 if the goal is missed. It needs root, for the server's accounts.
+the first check. The exit code is 1 if the goal is missed. It needs root, for the server's accounts.
 """
 
 from __future__ import annotations

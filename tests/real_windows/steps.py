@@ -60,11 +60,11 @@ def doctor_over_openssh(trial):
 
 
 def apply_kiosk(trial):
-    trial.apply("kiosk", "windows.yml", "--skip-tags", "restart")
+    trial.apply("kiosk", "windows.yml", "--skip-tags", "restart", "--soak", "0")
 
 
 def apply_kiosk_again(trial):
-    record = trial.apply("kiosk-again", "windows.yml", "--skip-tags", "restart")
+    record = trial.apply("kiosk-again", "windows.yml", "--skip-tags", "restart", "--soak", "0")
     if changed := trial.changed_tasks(record):
         raise StepFailed(f"the second apply changed {', '.join(changed)}")
 

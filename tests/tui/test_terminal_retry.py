@@ -57,6 +57,8 @@ def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
         terminal.sees("alpha has unknown health", "Accept it")
         assert not (tmp_path / "beta").exists()
         terminal.keys("A")
+        terminal.sees("beta has unknown health", "Accept it")
+        terminal.keys("A")
         terminal.sees("FINISHED WITH FAILURES")
         assert (tmp_path / "beta").exists()
 

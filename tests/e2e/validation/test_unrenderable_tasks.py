@@ -43,12 +43,11 @@ def test_only_the_other_targets_are_changed(site, use):
 
 
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
-def test_a_rollout_counts_the_failure_before_its_first_wave(site, flags):
+def test_a_rollout_leaves_the_target_out_before_its_first_wave(site, flags):
     site.playbook(FIRST, USE, rollout={"waves": 1})
     output = site.apply(*flags, code=1)
     assert "vars.film is not defined on a" in output.partition("checking")[2].splitlines()[1]
-    assert (site.read("a"), site.read("b")) == (None, None)
-    assert "1 to change" in site.apply("--max-failed", "1", *flags, code=1)
+    assert "1 to change in 1 wave, 1 left out" in output
     assert (site.read("a"), site.read("b")) == (None, "new")
 
 

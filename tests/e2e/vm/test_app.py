@@ -43,7 +43,7 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         return outcome.out
 
     def apply(*flags):
-        output = run("apply", "exhibits.yml", "-t", "minerals", *flags)
+        output = run("apply", "exhibits.yml", "-t", "minerals", "--soak", "0", *flags)
         assert "health: healthy" in output
         return output
 
@@ -89,7 +89,9 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         (museum / "builds/crystal/plugin").touch()
         git(museum, "add", "builds")
         git(museum, "commit", "-qm", "Break the app")
-        output = run("apply", "exhibits.yml", "--tags", "app", "--waves", "1,rest", code=1)
+        output = run(
+            "apply", "exhibits.yml", "--tags", "app", "--waves", "1,rest", "--soak", "0", code=1
+        )
         assert "crystal has crashed" in output
         assert "HALTED in wave 1" in output
         assert "wave 2 starts" not in output

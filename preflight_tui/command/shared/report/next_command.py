@@ -92,7 +92,7 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         )
     if end.exit_code == 0:
         return None
-    if results.waves.status.needs_apply:
+    if results.waves.status.needs_apply or (results.waves.plan and results.problems.needs_apply):
         if review:
             return again("Next", "check", *_flag("--save", review_file or "review.json"))
         return again("Next", "apply")

@@ -92,6 +92,7 @@ class Problems:
         """The names of the tasks that a failure or a cancel left out, by target and key."""
         self._last_begun: dict[str, str] = {}  # the task that failed or was interrupted, by target
         self.hides_output = False
+        self.needs_apply = False  # a retry was refused
 
     def all(self) -> list[Problem]:
         found = self._problems.values()
@@ -128,6 +129,7 @@ class Problems:
                 )
             case PlanRefused():
                 for each in event.violations:
+                    self.needs_apply |= each.reason == Reason.NOT_RESUMABLE
                     is_review = each.reason == Reason.NOT_AS_REVIEWED
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
                     self._add(kind, event, each.message, self._differences.user_task(each.task))
