@@ -11,7 +11,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 
 _LAST_LINES = 100
-_GAP = "[…]\n".encode()
+_GAP = b"\n[...]\n"
 
 
 async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecResult:
@@ -25,12 +25,12 @@ async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecRe
     def with_end(start: bytes, stream: Stream) -> bytes:
         if not result.truncated or len(start) < keep_bytes:
             return start
-        # Only whole lines are kept, since a part of a secret would not be masked.
+        # The end has only whole lines, since a part of a secret would not be masked.
         end = "".join(f"{line}\n" for line in last[stream]).encode(errors="replace")
         if len(end) > keep_bytes // 2:
             end = end[-(keep_bytes // 2) :].partition(b"\n")[2]
         room = keep_bytes - len(_GAP) - len(end)
-        return start[: start.rfind(b"\n", 0, room) + 1] + _GAP + end
+        return start[:room] + _GAP + end
 
     result = await replace(ctx, output=output).exec(script, stream=True, keep_bytes=keep_bytes)
     stdout, stderr = with_end(result.stdout, "out"), with_end(result.stderr, "err")

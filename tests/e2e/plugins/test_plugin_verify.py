@@ -28,7 +28,7 @@ def params_of(plugin: str, folder: Path) -> list[str]:
     source, dest = folder / "source", folder / "dest"
     match plugin:
         case "marker_file":
-            return ["--params", json.dumps({"path": "/srv/marker", "content": "here\n"})]
+            return ["--params", json.dumps({"path": "/srv/marker", "content": 101})]
         case "signage_sync":
             source.mkdir()
             (source / "one").write_text("1")

@@ -174,6 +174,7 @@ def test_bad_params_are_the_tasks_error_without_a_traceback(spawn: Spawn) -> Non
     host = spawn_with_extensions(spawn, "load(Params, args)", top=PARAMS, options=DECLARED)
     host.check(count=0)
     assert host.frame()["result"] == {
+        "error_depends_on": [],
         "needs_change": False,
         "error": "count must be at least 1, not 0",
     }

@@ -18,6 +18,7 @@ import msgspec
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA, as_list, is_int
+from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     Conversation,
@@ -217,12 +218,14 @@ class Kit:
         return stated if is_int(stated) else 0
 
     def generate_args(self) -> None:
-        """Generate the params and config that were not given, but never for a real target."""
+        """Convert given params and config as a run does. Generate others for a fake target."""
         schema = self.schemas().get("params_schema")
+        self.args = self.args and _converted(self.args, schema)
         if self.args is None and schema is not None and not self.target.is_real:
             self.args = example_params(schema)
             self.args_are_generated = self.args is not None
         schema = self.schemas().get("config_schema")
+        self.config = _converted(self.config, schema)
         if self.subject.config is None and schema is not None and not self.target.is_real:
             self.config = example_params(schema) or {}
             self.config_is_generated = bool(self.config)
@@ -327,3 +330,10 @@ class Kit:
 
 
 Scenario = Callable[[Kit], None]
+
+
+def _converted(values: Mapping[str, object], schema: Frame | None) -> Mapping[str, object]:
+    try:
+        return Schema(schema).fit(values) if schema and values else values
+    except InvalidSchemaError:  # a scenario reports it
+        return values

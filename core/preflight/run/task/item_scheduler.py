@@ -89,6 +89,11 @@ class ItemScheduler:
         for window in self._windows(self._items.indexes, report):
             await self._check_each(window, report)
 
+    def outdate_checks(self) -> None:
+        """Have every item checked again before it is applied."""
+        for index, checked in self._checked.items():
+            self._checked[index] = checked._replace(may_be_outdated=True)
+
     async def apply(
         self,
         to_apply: Sequence[int],

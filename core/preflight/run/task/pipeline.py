@@ -15,7 +15,6 @@ Commands and the batches of a plugin's loop take no lock.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
-from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -65,12 +64,12 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
         if self.to_apply:
             await self.review.authorize(self.ctx)
-        has_waited = await self.tell_rollout(self.checks)
+        if await self.tell_rollout(self.checks):
+            self.scheduler.outdate_checks()
         if to_apply := sorted(self.to_apply):
-            apply = partial(self._lock_and_apply, has_waited)
             await self.journal.begin_apply(to_apply)
             try:
-                await self.scheduler.apply(to_apply, apply, self._applied)
+                await self.scheduler.apply(to_apply, self._lock_and_apply, self._applied)
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
@@ -94,13 +93,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         else:
             self.reporter.checked(result)
 
-    async def _lock_and_apply(self, has_waited: bool, item: Item, checked: CheckedItem) -> None:
+    async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
         async with lock_resources(ctx.machine, checked.resources, ctx.note) as had_to_wait:
             may_reuse = not had_to_wait and self.review.may_reuse_check
             state = checked.reusable_state if may_reuse else None
             second_check = None
-            if has_waited or checked.may_be_outdated or self.review.must_retest_guard:
+            if checked.may_be_outdated or self.review.must_retest_guard:
                 result = await check_item(item, self.module, ctx)
                 second_check = result.check
                 if second_check is None or not second_check.needs_change:

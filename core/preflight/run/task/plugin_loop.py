@@ -49,6 +49,9 @@ class PluginLoopScheduler(ItemScheduler):
 
         await self._module.check_items(window, self._ctx, collect, self._options())
 
+    def outdate_checks(self) -> None:
+        self._due.clear()
+
     async def apply(
         self,
         to_apply: Sequence[int],
@@ -59,7 +62,7 @@ class PluginLoopScheduler(ItemScheduler):
         assert isinstance(self._module, ItemsModule)
         for window in self._windows(to_apply, report):
             await self._module.apply_items(window, self._due, self._ctx, report, self._options())
-            self._due.clear()
+            self.outdate_checks()
 
     def _options(self) -> LoopOptions:
         return LoopOptions(

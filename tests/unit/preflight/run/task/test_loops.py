@@ -423,3 +423,13 @@ async def test_an_ignored_item_does_not_hide_a_difference_from_the_review() -> N
     loop = spec(mixed_items("apply fails", "refused"), ignore_errors=True)
     task = (await run_async(MixedModule(), loop)).task
     assert (task.status, task.reason) == ("failed", "not-as-reviewed")
+
+
+@pytest.mark.parametrize("kind", [PerItemModule, BatchModule])
+def test_item_is_checked_again_after_a_rollout_kept_it_waiting(kind, monkeypatch) -> None:
+    async def has_waited(*_):
+        return True
+
+    monkeypatch.setattr("preflight.run.task.task_run.TaskRun._tell_rollout", has_waited)
+    run(module := kind(), spec(entries("change")))
+    assert module.log == ["check 0", "check 0", "apply 0"]
