@@ -50,8 +50,7 @@ class FileEditor:
             changes += handle.compare(file.path, mode=mode, owner=owner, group=group)
         if not changes:
             return CheckResult(False, f"{file.path} is up to date")
-        warnings = self._quoted_numbers(args, file.text, text)
-        return CheckResult(True, f"{file.path} differs", changes=changes, warnings=warnings)
+        return CheckResult(True, f"{file.path} differs", changes=changes)
 
     def apply(self, ctx: Context, args: dict[str, object], handle: Handle) -> ApplyResult:
         """Edit the file as it is now, and replace it atomically."""
@@ -67,20 +66,6 @@ class FileEditor:
     def _permissions(self, args: dict[str, object]) -> list[str | None]:
         values = [None if name in self._arguments else args.get(name) for name in _PERMISSIONS]
         return [None if value is None else str(value) for value in values]
-
-    def _quoted_numbers(self, args: dict[str, object], old: str, new: str) -> list[str]:
-        """Warn of a value such as 0.50, which a playbook keeps as text, if JSON gets it quoted."""
-        import re
-
-        return [
-            f'{name} is written as the text "{value}": for a number, write {float(value)}'
-            for name, value in args.items()
-            if isinstance(value, str)
-            and self.params.__annotations__[name] is not str
-            and re.fullmatch(r"-?\d+\.\d+0", value)
-            and new.lstrip().startswith(("{", "["))
-            and new.count(f'"{value}"') > old.count(f'"{value}"')
-        ]
 
     def _edit(self, args: dict[str, object], handle: Handle) -> tuple[_TextFile, str]:
         from preflight_sdk.params import load
@@ -130,10 +115,11 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
 def _declared(text: str) -> str:
     """Return the encoding that an XML or HTML file names, if that is a superset of ASCII."""
     import re
+    from codecs import lookup
 
     found = re.search(_DECLARATION, text[:1024])
     try:
-        return found[1] if found and "<a".encode(found[1]) == b"<a" else ""
+        return lookup(found[1]).name if found and "<a".encode(found[1]) == b"<a" else ""
     except (LookupError, UnicodeError):
         return ""
 
@@ -169,11 +155,14 @@ class _TextFile:
     def encode(self, text: str) -> bytes:
         """Return text in the file's encoding, with its line ends."""
         text = text.replace("\n", "\r\n") if self._is_crlf else text
-        encoding = self._encoding
-        if (self.raw or b"").isascii():  # which fits any code page
-            encoding = _declared(text) or encoding
+        bom, encoding, declared = self._bom, self._encoding, _declared(text)
+        is_ascii = (self.raw or b"").isascii()  # which fits any code page
+        if declared and declared != encoding and (is_ascii or declared != _declared(self.text)):
+            bom, encoding = b"", declared
+        elif _declared(self.text) and not (declared or bom) and self.text.startswith("<?xml"):
+            encoding = "utf-8"  # what XML means without a declaration
         try:
-            return self._bom + text.encode(encoding)
+            return bom + text.encode(encoding)
         except UnicodeEncodeError:
             problem = f"{self.path} is in {encoding}, which cannot hold the new text"
             raise HandleError(f"{problem}: save it as UTF-8") from None

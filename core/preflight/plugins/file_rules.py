@@ -32,7 +32,7 @@ from preflight.interfaces.redaction import (
 )
 from preflight.interfaces.target import NO_SHELL
 from preflight.plugins.privacy import is_windows, public_files
-from preflight.project.nested import as_dict
+from preflight.project.nested import as_dict, texts_in
 
 SCANNED_BYTES = 256 * 1024
 """How much of a file is searched for secrets."""
@@ -40,6 +40,8 @@ SCANNED_BYTES = 256 * 1024
 _ABSOLUTE = re.compile(r"/|\\\\|[A-Za-z]:[/\\]")
 _DIGEST = re.compile(r"(sha256 [0-9a-f]{64}(, \d+ bytes)?)?")
 _OCTAL = re.compile(r"[0-7]{3,5}")
+_PADDED_NUMBER = re.compile(r"-?\d+\.\d+0")  # a playbook keeps 0.50 as text, like the version 1.10
+_JSON_TEXT = re.compile(r'(?:":|[,\[]|^)\s{0,80}"([-\d.]+)"(?!:)')
 _PERMISSIONS = (" (mode)", " (owner)", " (group)")
 _AFTER_NAME = re.compile(r"$|[ :#\[]")
 
@@ -49,9 +51,10 @@ class FileRules:
 
     def __init__(self) -> None:
         self._working_dir = Path()
-        self._params: Collection[str] | None = None  # None if the plugin has no schema
+        self._params: Args | None = None  # None if the plugin has no schema
         self._show_diff: dict[int, bool] = {}  # by item, like the next
         self._modes: dict[int, str] = {}
+        self._numbers: set[str] = set()  # texts in the params that may be meant as numbers
         self._read: set[str] = set()
         self._private: set[str] = set()  # at any time during the task
         self._from_builtins: set[Change] = set()  # already redacted
@@ -73,6 +76,9 @@ class FileRules:
             self._show_diff[index] = show_diff
         if _OCTAL.fullmatch(mode := str(args.get("mode"))):
             self._modes[index] = mode
+        for name, value in args.items():
+            if as_dict(as_dict(self._params).get(name)).get("type") != "string":
+                self._numbers.update(filter(_PADDED_NUMBER.fullmatch, texts_in(value)))
         return self._lookup(ctx).with_full_paths(args, schema, lambda text: self.warn(text, ctx))
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
@@ -99,6 +105,15 @@ class FileRules:
     def note_builtin(self, changes: Iterable[Change]) -> None:
         """Note the changes of ``compare``, which the plugin may pass on."""
         self._from_builtins.update(changes)
+
+    def warn_of_quoted_numbers(self, content: bytes | str, ctx: TaskContext) -> None:
+        """Warn if a param such as 0.50 reaches JSON as a string."""
+        if not self._numbers:
+            return
+        text = content if isinstance(content, str) else _as_text(content)
+        for number in sorted(self._numbers.intersection(_JSON_TEXT.findall(text))):
+            if ctx.mask(number) == number:
+                self.warn(f'"{number}" is written as text: for a number, use {float(number)}', ctx)
 
     async def warn_if_exposed(self, path: str, data: bytes, ctx: TaskContext) -> None:
         """Warn if a file that is written without a mode shows a secret to every account."""
@@ -135,6 +150,7 @@ class FileRules:
         new_values = {change.path: change.after for change in check.changes}
         shown: list[Change] = []
         for change in check.changes:
+            self.warn_of_quoted_numbers(change.after or "", ctx)
             if not self._has_content(change):
                 shown.append(change)
             elif file := self._file_of(change, ctx):

@@ -1,6 +1,7 @@
 """A plugin from one function of a file's text."""
 
 import json
+from xml.etree import ElementTree
 
 import pytest
 
@@ -62,10 +63,14 @@ def test_declared_encoding_is_used_unless_the_bytes_contradict_it(declared, old,
     assert plugin.target.files["/f"] == f"{head}ü€\n".encode(encoding)
 
 
-def test_number_that_reaches_json_as_text_is_warned_of():
-    (warning,) = editor(b"{}", setting).check({"value": "0.50"}).result.warnings
-    assert warning.endswith("for a number, write 0.5")
-    assert not editor(b"{}", setting).check({"value": 0.5}).result.warnings
+@pytest.mark.parametrize("old", ["iso-8859-1", "utf-16", "utf-8"])
+@pytest.mark.parametrize("head", ["", "<?xml version='1.0' encoding='utf-8'?>"])
+def test_xml_stays_readable_if_the_edit_changes_its_declaration(old, head):
+    content = f'<?xml version="1.0" encoding="{old}"?><a>é</a>'.encode(old)
+    plugin = editor(content, lambda text: f"{head}<a>café</a>")
+    plugin.apply()
+    assert ElementTree.fromstring(plugin.target.files["/f"]).text == "café"
+    assert not plugin.check().needs_change
 
 
 def test_own_argument_named_mode_is_no_permission():
