@@ -26,6 +26,7 @@ _BY_SHORT_NAME = {
         "report percentages, warnings and data", "it reports only a message", "report"
     ),
     "copy": Meaning("send only what differs, and resume", "a broken upload starts again"),
+    "files": Meaning("write a file with a mode and owner", "all can read a new file", "file"),
     "chunks": Meaning(
         "send and read files of any size", "a file must fit into one message", "large file"
     ),
@@ -56,7 +57,7 @@ MEANINGS = {VENDOR_PREFIX + name: meaning for name, meaning in _BY_SHORT_NAME.it
 
 NEED_A_SHELL = frozenset(
     VENDOR_PREFIX + name
-    for name in ("become", "stream", "copy", "chunks", "folders", "file-errors", "bytes")
+    for name in ("become", "stream", "copy", "files", "chunks", "folders", "file-errors", "bytes")
 )
 """The capabilities that do nothing on a device, even if they are agreed."""
 

@@ -23,13 +23,6 @@ from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
 from preflight.errors import ConfigError, PreflightError, Problem
-from preflight.interfaces.plugin_sources import (
-    DESTINATION_PARAM,
-    PATH_PARAM,
-    SOURCE_PARAM,
-    SourceLookup,
-    may_be_path,
-)
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import texts_in, texts_with_paths
@@ -39,6 +32,13 @@ from preflight.project.playbook.model import (
     bundled_name,
     playbook_folders,
     resolve_source,
+)
+from preflight.project.playbook.plugin_sources import (
+    DESTINATION_PARAM,
+    PATH_PARAM,
+    SOURCE_PARAM,
+    SourceLookup,
+    may_be_path,
 )
 from preflight.project.playbook.used_vars import Text, referenced_strings
 from preflight.project.templating.scope import Scope, has_template

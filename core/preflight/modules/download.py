@@ -72,7 +72,6 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
-from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import Applied, Diff, StateModule
@@ -111,6 +110,7 @@ from preflight.modules.support.transfer.scratch import shared_scratch
 from preflight.modules.support.transfer.staging import folders_of, staged_name
 from preflight.modules.support.web.urls import display_url, parse_url
 from preflight.project.settings import Duration, parse_duration
+from preflight.redaction import is_private_mode
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
 _NOT_A_PAGE = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)

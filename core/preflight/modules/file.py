@@ -48,7 +48,6 @@ from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import Args, FileContent, FileForecast, Requirements, TaskContext
-from preflight.interfaces.redaction import is_private_mode, redact_content
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
@@ -109,6 +108,7 @@ from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.support.validator import check_validator, expect_valid
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import TaskSpec
+from preflight.redaction import is_private_mode, redact_content
 from preflight.system import packed
 
 EMPTY = content_of(b"")

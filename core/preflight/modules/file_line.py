@@ -95,7 +95,6 @@ from preflight.interfaces.module import (
     Requirements,
     TaskContext,
 )
-from preflight.interfaces.redaction import redact_content, without_context
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
@@ -133,6 +132,7 @@ from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.support.validator import check_validator, expect_valid
+from preflight.redaction import redact_content, without_context
 
 _Pattern = Annotated[
     str, Meta(pattern=r"^[^\r\n\x00]*[^\s\x00][^\r\n\x00]*$", description="one non-empty line")

@@ -21,8 +21,11 @@ from msgspec.structs import replace
 from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
-from preflight.interfaces.plugin_sources import SourceLookup
-from preflight.interfaces.redaction import (
+from preflight.interfaces.target import NO_SHELL
+from preflight.plugins.privacy import is_windows, public_files
+from preflight.project.nested import as_dict, texts_in
+from preflight.project.playbook.plugin_sources import SourceLookup
+from preflight.redaction import (
     hidden,
     is_private_mode,
     is_sensitive,
@@ -30,9 +33,6 @@ from preflight.interfaces.redaction import (
     redact_content,
     without_context,
 )
-from preflight.interfaces.target import NO_SHELL
-from preflight.plugins.privacy import is_windows, public_files
-from preflight.project.nested import as_dict, texts_in
 
 SCANNED_BYTES = 256 * 1024
 """How much of a file is searched for secrets."""

@@ -15,13 +15,13 @@ import msgspec
 from preflight.errors import PluginError, Reason
 from preflight.events import Event, PluginFailed, PluginWarning
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.plugin_sources import SourceLookup
 from preflight.interfaces.target import Device, FolderTarget
 from preflight.plugins import timeouts
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
+from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.review_gate import NO_REVIEW
+from preflight.redaction import is_private_mode
 from preflight.scripting.posix import IS_MISSING, STAT
 
 # A new file gets 644. One that cannot be inspected counts as 0.

@@ -33,6 +33,7 @@ EXTENSIONS = [
         "results",
         "file-errors",
         "copy",
+        "files",
         "run-token",
         "stream",
         "recheck",

@@ -20,10 +20,10 @@ from preflight.interfaces.module import (
     TaskContext,
     VerificationError,
 )
-from preflight.interfaces.redaction import redact_old_text
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.script_output import expect
+from preflight.redaction import redact_old_text
 
 P = TypeVar("P")
 S = TypeVar("S")

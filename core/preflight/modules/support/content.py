@@ -15,10 +15,10 @@ import msgspec
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.target import ExecResult
 from preflight.modules.support.inspection import MAX_SHOWN_BYTES
 from preflight.modules.support.transfer.staging import upload_file
+from preflight.redaction import is_private_mode
 from preflight.sources.digests import file_digest
 from preflight.system import packed
 from preflight.system.threads import run_in_thread

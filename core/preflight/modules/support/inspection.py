@@ -11,11 +11,11 @@ import msgspec
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import assign, error_summary, fields, padded
+from preflight.redaction import is_private_mode
 from preflight.scripting.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM, compact
 
 MAX_SHOWN_BYTES = 64 * 1024

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 import msgspec
 
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.redaction import readable_secret_warning
 from preflight.modules.file import EMPTY, DesiredFile, FileModule
 from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.content import put_content
@@ -18,6 +17,7 @@ from preflight.modules.support.validator import expect_valid
 from preflight.modules.windows.support.access import access_steps, diff_access
 from preflight.modules.windows.support.scripted import script
 from preflight.modules.windows.target_files import inspect_file
+from preflight.redaction import readable_secret_warning
 
 
 class WindowsFile(FileModule):

@@ -7,8 +7,8 @@ from functools import partial
 from pathlib import Path
 
 from preflight.errors import ModuleError
-from preflight.interfaces.plugin_sources import may_be_path
 from preflight.project.nested import texts_in
+from preflight.project.playbook.plugin_sources import may_be_path
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
 from preflight.run.inputs.task_inputs import TaskInputs

@@ -17,16 +17,16 @@ from typing import NamedTuple
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
-from preflight.interfaces.plugin_sources import (
+from preflight.project.nested import texts_in
+from preflight.project.parsing.text_file import decode, read_limited
+from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
+from preflight.project.playbook.plugin_sources import (
     DESTINATION_PARAM,
     PATH_PARAM,
     SOURCE_PARAM,
     SourceLookup,
     may_be_path,
 )
-from preflight.project.nested import texts_in
-from preflight.project.parsing.text_file import decode, read_limited
-from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
 from preflight.project.templating.scope import Scope
 from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems

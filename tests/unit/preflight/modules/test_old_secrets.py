@@ -7,10 +7,10 @@ import pytest
 
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.redaction import redact_content, redact_old_text
 from preflight.modules import BUILTINS, cron
 from preflight.modules.windows import registry, scheduled_task, service, shortcut
 from preflight.modules.windows.support.task_xml import Task, write_task
+from preflight.redaction import redact_content, redact_old_text
 from tests.support.modules import workbench
 
 OLD = "Walrus-77"

@@ -10,7 +10,6 @@ from collections.abc import Collection
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
-from preflight.interfaces.redaction import is_private_mode
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
@@ -25,6 +24,7 @@ from preflight.modules.support.transfer.tree import (
     parent_of,
     without_excluded,
 )
+from preflight.redaction import is_private_mode
 from preflight.scripting.posix import owner_warning
 from preflight.text import format_bytes
 
