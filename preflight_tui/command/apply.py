@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from argparse import ArgumentParser, Namespace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -72,11 +73,15 @@ def _request(args: Namespace) -> Request:
     """Build the request from the arguments or from a saved review."""
     from msgspec import structs
 
+    from preflight.errors import ConfigError
     from preflight.request import read_reviewed
     from preflight_tui.command.shared.preparation import playbook_request
 
     reviewed = args.reviewed is not None
     request = read_reviewed(args.reviewed) if reviewed else playbook_request(args)
+    if reviewed and request.folder is None and not os.path.exists(request.playbook):
+        problem = f"--reviewed {args.reviewed} is for {request.playbook}, which is not here"
+        raise ConfigError(f"{problem}: run this in the folder where it was checked")
     if args.review:  # the console starts the apply after the review
         request = structs.replace(request, dry_run=True, review=None)
     return structs.replace(request, state_file=args.state_file or request.state_file)

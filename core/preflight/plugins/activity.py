@@ -48,14 +48,21 @@ class Activity:
             self._used.clear()
 
     def cleanup(self, ctx: TaskContext, op: str, subject: str, error: str) -> None:
-        """Report the end of an operation that began after the cancel."""
+        """Report the end of a clean-up operation. Without a cancel, only a failure matters."""
+        subject, is_cancelled = _summarize(ctx.mask(subject)), ctx.scope.request is not None
+        if error:
+            lacked_time = error == "stopped" and is_cancelled and not ctx.scope.kill.is_set()
+            hint = "; if it needs more time, raise --cancel-grace" if lacked_time else ""
+            ctx.warn(f"the clean-up of plugin {self._plugin} failed: {subject} ({error}){hint}")
+        if not is_cancelled:
+            return
         ctx.emit(
             PluginCleanup(
                 target=self._target,
                 task=ctx.task,
                 plugin=self._plugin,
                 op=op,
-                subject=_summarize(ctx.mask(subject)),
+                subject=subject,
                 error=error,
             )
         )

@@ -248,7 +248,8 @@ class OperationServer:
                 ):
                     return self._reject_cancelled(request)
                 # Hold the lock until the response is written, so unread responses cannot pile up.
-                run = self._run if op.ctx.scope.request is None else self._run_cleanup
+                is_cleanup = op.ctx.scope.request is not None or cleanup.is_marked(request)
+                run = self._run_cleanup if is_cleanup else self._run
                 result = await run(request, op.ctx)
                 op.done = True
                 await self._send_result(request.id, result)

@@ -396,3 +396,21 @@ def test_verify_finds_misuse(tmp_path, id, check, error, seen):
     kit.handshake = {"capabilities": list(HOST_CAPABILITIES)}
     with pytest.raises(error, match=seen):
         SCENARIOS[id](kit)
+
+
+def test_verify_accepts_a_relative_source(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    write(tmp_path)
+    params = json.dumps(copying("/x", "'site.yml'")["params"])
+    verified = preflight(tmp_path, "plugin", "verify", "probe", "--params", params)
+    assert verified.code == 0, verified.out
+
+
+def test_failed_clean_up_is_a_warning(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    failing = probe("CheckResult(handle.run_cleanup('exit 3'))")
+    write(tmp_path, failing, probe("handle.run_cleanup('sleep 300', timeout=300)", timeout="2s"))
+    outcome = run(tmp_path, "apply", "--cancel-grace", "100ms")
+    failed, stopped = (event["summary"] for event in events(outcome, "diagnostic"))
+    assert failed == "the clean-up of plugin probe failed: exit 3 (exit code 3)"
+    assert stopped.endswith("raise --cancel-grace")

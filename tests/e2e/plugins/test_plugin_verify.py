@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import shutil
@@ -14,13 +15,16 @@ from xml.etree import ElementTree
 
 import pytest
 
+from preflight.control import Stopped
 from preflight.plugins.verify.requirements import REQUIREMENTS
 from preflight.plugins.verify.scenarios import SCENARIOS
 from tests.support.command import HEADLESS, PLUGINS, environment, gone, preflight
 from tests.support.faulty_plugin import PARAMS, SHEBANG, Schema, write_faulty_plugin
 from tests.support.locking_plugin import write_locking_plugin
+from tests.support.plugin_harness import PluginHarness, plugin_at
 from tests.support.preloaded import PreloadedProcess
-from tests.support.waiting import TIMEOUT_S, wait_until
+from tests.support.processes import sleepers, unique_duration
+from tests.support.waiting import TIMEOUT_S, eventually, wait_until
 
 
 def params_of(plugin: str, folder: Path) -> list[str]:
@@ -76,6 +80,26 @@ def test_node_example_from_the_manual_passes(tmp_path: Path) -> None:
     completed = verify(tmp_path, path, "--strict", "--params", params)
     assert completed.returncode == 0, completed.stdout
     assert "V2-IM" not in completed.stdout  # no idempotence requirement was skipped
+
+
+@pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
+async def test_node_example_can_clean_up_after_a_cancel(tmp_path: Path) -> None:
+    page = (PLUGINS.parent / "docs/plugins/protocol.md").read_text("utf-8")
+    apply = """async function apply({work, note}, call) {
+      try { await call.request('run_command', {script: `sleep ${work}`}); }
+      finally { await call.request('put_file', {path: note, data: ''}); }
+    }"""
+    path = tmp_path / "preflight-plugin-browser_policy"
+    path.write_text(page.partition("```js\n")[2].partition("```")[0] + apply, "utf-8")
+    path.chmod(0o755)
+    work, note = unique_duration(), tmp_path / "note"
+    async with (harness := PluginHarness(cancel_grace=60)).open():
+        call = asyncio.ensure_future(harness.apply(plugin_at(path), "t", work=work, note=str(note)))
+        await eventually(lambda: sleepers(work))
+        harness.control.cancel("box/t", "operator")
+        with pytest.raises(Stopped):
+            await call
+    assert note.exists()
 
 
 FORKS = f"""

@@ -48,3 +48,13 @@ def test_saving_a_password_warns_without_showing_it(tmp_path):
         assert f"--save stores -e {override.partition('=')[0]} in plain text" in shown
     for absent in ("hunter2", "stores -e bypass", "stores -e token"):
         assert absent not in shown
+
+
+def test_apply_outside_the_project_says_where_to_run_it(tmp_path):
+    for name in ("project", "other"):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "preflight.yml").write_text("{}")
+    (tmp_path / "project/site.yml").write_text("tasks: [{shell: {cmd: 'true'}}]")
+    preflight(tmp_path / "project", "check", "site.yml", "--save", "../seen.json")
+    applied = preflight(tmp_path / "other", "apply", "--reviewed", "../seen.json")
+    assert (applied.code, "folder where it was checked" in applied.err) == (2, True)

@@ -13,6 +13,7 @@ from preflight.plugins.protocol import (
     BECOME,
     COPY,
     FILE_ERRORS,
+    FILES,
     RESULTS,
     RUN_DATA,
     RUN_TOKEN,
@@ -79,7 +80,7 @@ def copies(kit: Kit) -> None:
                 if (method, op["method"]) == ("check", "copy"):
                     raise ConformanceError("check uses copy, which changes the target: use compare")
                 if op["method"] in ("compare", "copy"):
-                    _validate_copy(op)
+                    _validate_copy(op, has_files=kit.offers(FILES))
 
 
 def run_token(kit: Kit) -> None:
@@ -100,12 +101,12 @@ def run_token(kit: Kit) -> None:
         )
 
 
-def _validate_copy(op: Frame) -> None:
+def _validate_copy(op: Frame, *, has_files: bool) -> None:
     try:
         params = msgspec.convert(_without_nulls(members(op.get("params"))), CopyParams)
     except ValueError as exc:
         raise ConformanceError(f"{op['method']}: {exc}") from exc
-    if not os.path.isabs(params.source):
+    if not has_files and not os.path.isabs(params.source or ""):
         raise ConformanceError(f"{op['method']}: source {params.source!r} is not absolute")
 
 
