@@ -75,6 +75,8 @@ class FileEditor:
         try:
             text = self._function(file.text, **{name: values[name] for name in self._arguments})
         except Exception as exc:
+            if (message := _without_settings(exc, file.text)) is not None:
+                raise ValueError(message).with_traceback(exc.__traceback__) from None
             if not file.is_missing or isinstance(exc, InvalidParams):
                 raise
             problem = f"{file.path} does not exist, and {self.name} cannot create it"
@@ -110,6 +112,21 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
     )
     params.__doc__ = edit.__doc__
     return params, [argument.name for argument in arguments]
+
+
+def _without_settings(exc: Exception, text: str) -> str | None:
+    """Describe an error without the settings that it or its cause quotes; None if there are none.
+
+    Parsers quote the line that they fail on, and the file may be private.
+    """
+    message, cause = f"{type(exc).__name__}: {exc}", str(exc.__cause__ or exc.__context__)
+    has_quote = False
+    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+        if any(sign in line[1:-1] for sign in "=:> \t"):
+            for form in (line, repr(line)[1:-1]):
+                has_quote = has_quote or form in message or form in cause
+                message = message.replace(form, f"(line {number} of the file)")
+    return message if has_quote else None
 
 
 def _declared(text: str) -> str:

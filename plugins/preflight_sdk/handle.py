@@ -355,7 +355,8 @@ class Handle:
 def _permissions(
     method: str, mode: int | str | None, owner: int | str | None, group: int | str | None
 ) -> dict[str, str]:
-    if isinstance(mode, int) and 0o777 < mode <= 777:
+    looks_decimal = method == "put_file" and mode in (400, 440, 444)  # copy has always taken these
+    if isinstance(mode, int) and (looks_decimal or 0o777 < mode <= 777):
         raise HandleError(
             f'{method}: the number {mode} is mode {mode:o}: pass "0{mode}" or 0o{mode}'
         )

@@ -52,7 +52,7 @@ class Change(_Value):
         sides = {"before": self.before, "after": self.after}
         return {
             "path": str(self.path),
-            **{name: None if text is None else str(text) for name, text in sides.items()},
+            **{name: None if text is None else _shown(text) for name, text in sides.items()},
         }
 
 
@@ -258,6 +258,13 @@ class TargetInfo(_Value):
         fields.pop("port", None)
         port = wire.get("port")
         return cls(**fields, port=port if isinstance(port, int) else 0)
+
+
+def _shown(content: object) -> str:
+    if not isinstance(content, bytes):
+        return str(content)
+    is_utf16 = content.startswith((b"\xff\xfe", b"\xfe\xff"))
+    return content.decode("utf-16" if is_utf16 else "utf-8", "backslashreplace")
 
 
 def _data(data: Mapping[str, object] | None) -> dict[str, object]:

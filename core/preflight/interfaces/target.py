@@ -25,6 +25,13 @@ Such a script depends on no variable and no working directory, and exits only to
 """
 
 
+KILLED_CHILDREN = (
+    "a process that it left in the background was killed, even with nohup: run it as a service, "
+    "or write setsid PROGRAM >/dev/null 2>&1 &"
+)
+"""The warning for :attr:`ExecResult.killed_children`."""
+
+
 class ExecResult(msgspec.Struct, frozen=True, kw_only=True):
     """The output and exit code of a script.
 

@@ -74,7 +74,7 @@ from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
-from preflight.interfaces.target import SHARES_SHELL, ExecResult
+from preflight.interfaces.target import KILLED_CHILDREN, SHARES_SHELL, ExecResult
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import command_effects
@@ -115,10 +115,6 @@ elif ! is_missing "$path"; then echo "$cause" >&2; exit 1
 fi
 """
 CREATE_MARKER = "[void][IO.Directory]::CreateDirectory($env:MARKER)"
-_KILLED_CHILDREN = (
-    "a process that it left in the background was killed, even with nohup: run it as a service, "
-    "or write setsid PROGRAM >/dev/null 2>&1 &"
-)
 
 _SHELL = re.compile(r"(.*/)?(ba|da|a|k|z)?sh")
 # Programs that pass their arguments to a shell, or to which its operators mean something.
@@ -205,7 +201,7 @@ class CommandModule:
         """Pass on the result of the user's command, and warn if its children were killed."""
         ctx.on_command(result)
         if result.killed_children and result.exit_code == 0:
-            ctx.warn(_KILLED_CHILDREN)
+            ctx.warn(KILLED_CHILDREN)
 
 
 class ShellModule(CommandModule):

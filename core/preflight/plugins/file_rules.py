@@ -43,6 +43,7 @@ _OCTAL = re.compile(r"[0-7]{3,5}")
 _PADDED_NUMBER = re.compile(r"-?\d+\.\d+0")  # a playbook keeps 0.50 as text, like the version 1.10
 _JSON_TEXT = re.compile(r'(?:":|[,\[]|^)\s{0,80}"([-\d.]+)"(?!:)')
 _PERMISSIONS = (" (mode)", " (owner)", " (group)")
+_PART_OF_FILE = re.compile(r"(?<=..)(:|#| ?\[| \()[^/\\]*$")  # as in /srv/site.db:pin
 _AFTER_NAME = re.compile(r"$|[ :#\[]")
 
 
@@ -50,6 +51,7 @@ class FileRules:
     """What the host has learned about the files of one task on one target."""
 
     def __init__(self) -> None:
+        self.is_bundled = False
         self._working_dir = Path()
         self._params: Args | None = None  # None if the plugin has no schema
         self._show_diff: dict[int, bool] = {}  # by item, like the next
@@ -58,6 +60,7 @@ class FileRules:
         self._read: set[str] = set()
         self._private: set[str] = set()  # at any time during the task
         self._from_builtins: set[Change] = set()  # already redacted
+        self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
         self._warned: set[str] = set()
 
     @staticmethod
@@ -70,6 +73,7 @@ class FileRules:
         self, index: int, args: Args, schema: object, working_dir: str | None, ctx: TaskContext
     ) -> dict[str, object]:
         """Note an item's params, and return them with the sources that they name looked up."""
+        self.is_bundled = working_dir is not None  # only a bundle sets one
         self._working_dir = Path(working_dir or "")
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
@@ -101,6 +105,12 @@ class FileRules:
         self._read.add(path)
         if is_sensitive(_as_text(data), ctx):
             self._private.add(path)
+
+    def note_mirror(self, folder: str, source: Path, ctx: TaskContext) -> None:
+        """Note a copy with ``delete``, and warn if another item has the same folder."""
+        index, other = self._mirrors.setdefault(folder.rstrip("/"), (ctx.item_index, source))
+        if index != ctx.item_index and other != source:
+            self.warn(f"two items delete each other's files in {folder}: give each a folder", ctx)
 
     def note_builtin(self, changes: Iterable[Change]) -> None:
         """Note the changes of ``compare``, which the plugin may pass on."""
@@ -134,7 +144,7 @@ class FileRules:
     def files_in(self, changes: Iterable[Change], ctx: TaskContext) -> list[str]:
         """Return the files whose content the changes would show."""
         files = {self._file_of(change, ctx) for change in changes if self._has_content(change)}
-        return sorted(files - {""})
+        return sorted({name for file in files - {""} for name in _readings(file)})
 
     def judge(
         self, check: CheckResult, index: int, public: Collection[str], ctx: TaskContext
@@ -155,7 +165,8 @@ class FileRules:
                 shown.append(change)
             elif file := self._file_of(change, ctx):
                 mode = new_values.get(f"{file} (mode)") or self._modes.get(index, "")
-                if file not in public or (_OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))):
+                is_public = all(name in public for name in _readings(file))
+                if not is_public or (_OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))):
                     self._private.add(file)
                 elif not mode and self._would_expose(change.after or "", ctx):
                     self._warn_of_secret(file, ctx)
@@ -187,7 +198,8 @@ class FileRules:
             return change
         lines = without_context(change)
         may_remove_secret = ctx.run_has_secrets and bool(lines.before) and not lines.after
-        private = file in self._private or may_remove_secret
+        names_credential = has_credential(f"{change.path}=value")
+        private = file in self._private or may_remove_secret or names_credential
         if redact_content(change, ctx, private=private, show_diff=show_diff) is not change:
             return self._hidden(change)
         return lines if ctx.run_has_secrets else change
@@ -244,6 +256,11 @@ async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenera
         pass_on(len(waiting), ())
         if stopping:
             await asyncio.wait(stopping)
+
+
+def _readings(path: str) -> set[str]:
+    """Return the files that a change's path may mean: itself, or one that it names a part of."""
+    return {path, _PART_OF_FILE.sub("", path)}
 
 
 def _changes_of(result: ItemResult) -> list[Change]:

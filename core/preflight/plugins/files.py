@@ -166,10 +166,15 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
         raise RpcError(INVALID_PARAMS, f"source {name!r} is not a path")
     rules = FileRules.of(ctx)
     source = rules.find_source(name, ctx)
+    if rules.is_bundled and not packed.exists(source):
+        fix = "name it, or its folder with a slash, in a param of the task, and stage again"
+        raise RpcError(OP_FAILED, f"{name} is not in the bundle: {fix}", NOT_FOUND)
     module = "sync" if _is_folder(source) else "file"
     args = {"src": str(source), "dest": params.path, **permissions_of(params)}
     if module == "sync":
         args["delete"] = params.delete
+        if params.delete:
+            rules.note_mirror(params.path, source, ctx)
     else:
         args["show_diff"] = rules.show_diff(ctx.item_index)
     await ctx.review.bind_source(ctx.item_index, params.path, source)

@@ -13,7 +13,7 @@ import msgspec
 
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
+from preflight.interfaces.target import DEFAULT_KEEP_BYTES, KILLED_CHILDREN, NO_SHELL
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
 from preflight.plugins.file_rules import FileRules
@@ -352,6 +352,8 @@ class OperationServer:
                 completed = await run_streamed(params.script, ctx, keep_bytes)
             else:
                 completed = await ctx.exec(params.script, keep_bytes=keep_bytes)
+        if completed.killed_children and completed.exit_code == 0:
+            ctx.warn(KILLED_CHILDREN)
         fields: dict[str, object] = {
             "stdout": completed.text,
             "stderr": completed.error_text,

@@ -2,7 +2,7 @@
 
 Until tracing is requested, each process has only a backlog. That is emitted when tracing begins,
 after a task's first failure, and when the process ends. It reaches every run's record, so it leaves
-out files, output and the config.
+out files, output and the config. Even while tracing, only the trace file has files and diffs.
 
 Secrets are masked, including inside base64. A plugin that has been given a secret may find an
 earlier one on the target, which masking does not know. So from then on, the files that it reads and
@@ -146,6 +146,8 @@ class Tap:
         self._trace.write_frame(
             frame.at, {"dir": direction, **origin, "pid": self._pid, "bytes": size, **content}
         )
+        if (kept := _without_files(value)) != value:
+            text = msgspec.json.encode(kept).decode()
         self._emit(frame, text, value)
 
     def note_failure(self, task: str) -> None:
@@ -209,6 +211,16 @@ class Tap:
                 skipped=skipped,
             )
         )
+
+
+def _without_files(value: object, name: str = "") -> object:
+    """Replace the content of files and diffs, which the task's own diff may hide."""
+    if isinstance(value, list):
+        return [_without_files(item) for item in cast("list[object]", value)]
+    if isinstance(value, dict):
+        pairs = cast("dict[str, object]", value).items()
+        return {key: _without_files(item, key) for key, item in pairs}
+    return "(not kept)" if value and name in ("data", "before", "after") else value
 
 
 def _without_content(value: object, name: str = "") -> object:

@@ -48,9 +48,10 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         opening("fallback", "args['src']", src="only-here"),
         task(f"handle.copy('{out}/copied', args['logo'])", logo="logo"),
         {"module": "signage_sync", "params": {"source": "media", "dest": f"{out}/media"}},
+        {**task(f"handle.copy('{tmp_path}/built', 'un' + 'named')"), "ignore_errors": True},
         {"uses": "own/show"},
     ]
-    names = ("film", "logo", "media/synced")
+    names = ("film", "logo", "media/synced", "unnamed")
     files = {f"{room}/{name}": room for room in ("lobby", "other") for name in names}
     action = {"name": "own/show", "tasks": [opening("action", "args['src']", src="film")]}
     files |= {
@@ -90,7 +91,8 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
     assert "got site.yml" in typed.out
 
     shutil.rmtree(project)
-    apply(tmp_path, "--bundle", str(next(tmp_path.glob("*.zip"))))
+    bundled = apply(tmp_path, "--bundle", str(next(tmp_path.glob("*.zip"))))
+    assert "unnamed is not in the bundle: name it" in bundled.out
 
 
 def test_edit_of_a_missing_file_is_skipped_unless_an_earlier_task_creates_it(tmp_path):
@@ -136,3 +138,44 @@ def test_number_that_reaches_json_as_text_is_warned_of(tmp_path):
         task["params"] |= {"settings": {"price": "2.50", "gain": 0.5}, "unused": "1.10"}
     write(tmp_path, shown, written)
     assert warnings(run(tmp_path)) == ['"2.50" is written as text: for a number, use 2.5'] * 2
+
+
+def test_private_content_stays_out_of_a_traced_run(tmp_path):
+    create(tmp_path, {"preflight.yml": {}, "db": "Vendor-5521", "alias": "Vendor-5521"})
+    (tmp_path / "db").chmod(0o600)
+    private = f"Change('{tmp_path}/db:pin', handle.get_file('{tmp_path}/alias'), 'x')"
+    write(tmp_path, probe(f"CheckResult(True, changes=[{private}, Change('input', b'a', b'b')])"))
+    outcome = run(tmp_path, "check", "--trace-wire", "trace")
+    assert events(outcome, "task_finished")[0]["changes"][1]["before"] == "a"
+    record = next(tmp_path.rglob("events.ndjson")).read_text()
+    for form in ("Vendor-5521", "VmVuZG9yLTU1MjE"):
+        assert form in (tmp_path / "trace").read_text()
+        assert form not in record + outcome.out
+
+
+def test_mistakes_are_reported_as_for_built_in_modules(tmp_path):
+    create(tmp_path, {"preflight.yml": {}, "a/1": "", "b/2": ""})
+    mirror = f"CheckResult(not handle.compare('{tmp_path}/out', '{{{{ item }}}}', delete=True))"
+    write(
+        tmp_path,
+        probe("CheckResult(not handle.run_command('sleep 60 >/dev/null 2>&1 &'))"),
+        probe(mirror, for_each=["a", "b"]),
+        probe(apply=f"handle.put_file('{tmp_path}/f', b'', mode=440)"),
+    )
+    outcome = run(tmp_path)
+    killed, deleted = warnings(outcome)
+    assert "in the background was killed" in killed
+    assert "delete each other's files" in deleted
+    assert "0o440" in events(outcome, "task_finished")[-1]["error"]
+
+
+def test_background_edits_of_one_file_take_turns(tmp_path):
+    path = str(tmp_path / "f")
+    tasks = [
+        {"module": "swap", "params": {"path": path, "source": "new"}, "background": True},
+        {"file_line": {"path": path, "line": "old"}, "background": True},
+    ]
+    files = {"preflight.yml": {}, "site.yml": {"tasks": tasks}, "f": "old\n"}
+    create(tmp_path, {**files, "plugins/preflight-plugin-swap": EDITOR})
+    assert run(tmp_path).code == 0
+    assert (tmp_path / "f").read_text() == "new\nold\n"

@@ -1,6 +1,8 @@
 """A plugin from one function of a file's text."""
 
 import json
+from configparser import ConfigParser
+from traceback import format_exception
 from xml.etree import ElementTree
 
 import pytest
@@ -71,6 +73,14 @@ def test_xml_stays_readable_if_the_edit_changes_its_declaration(old, head):
     plugin.apply()
     assert ElementTree.fromstring(plugin.target.files["/f"]).text == "café"
     assert not plugin.check().needs_change
+
+
+def test_error_does_not_quote_a_setting():
+    content = b"PIN=4471\n"
+    plugin = editor(content, lambda text: ConfigParser().read_string(text))
+    outcome = plugin.check()
+    assert "(line 1 of the file)" in outcome.error
+    assert "PIN=4471" not in "".join(format_exception(outcome.exception))
 
 
 def test_own_argument_named_mode_is_no_permission():

@@ -232,5 +232,6 @@ def test_old_values_are_hidden_from_a_plugin_that_has_a_secret(tmp_path: Path, g
         data = json.dumps(message).encode()
         record(direction, data, len(data))
     trace.close()
-    for text in ((tmp_path / "trace").read_text(), str(events)):
-        assert [old in text, encoded in text] == [given != SECRET] * 2
+    text = (tmp_path / "trace").read_text()
+    assert [old in text, encoded in text] == [given != SECRET] * 2
+    assert [old in str(events), encoded in str(events)] == [False, False]

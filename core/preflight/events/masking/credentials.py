@@ -8,6 +8,7 @@ from preflight.events.masking import MASK
 
 _CREDENTIAL = re.compile(
     r"""(pass(word|wd|phrase)|secret|token|psk|api[_-]?key)["']?[ \t]*[=:>][ \t]*\S"""
+    r"""|(pass(word|wd|phrase)|secret|token|psk|api[_-]?key)["']\s+value=["'][^"']"""
     r"|PRIVATE KEY-----|AGE-SECRET-KEY-|://[^\s/:@]+:[^\s/@]+@"
     r"|[?&](key|sig|signature|auth)=\S|\bBearer \S|--(pass(word)?|token|api-key) +\S",
     re.IGNORECASE,

@@ -10,8 +10,9 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from preflight.errors import PreflightError
-from preflight.interfaces.effects import CHANGES_ANYTHING, EffectIndex, Effects, Touch
+from preflight.interfaces.effects import CHANGES_ANYTHING, EffectIndex, Effects, Touch, on_path
 from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.plugin_sources import DESTINATION_PARAM
 from preflight.project.templating.scope import has_template
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -83,6 +84,10 @@ def _declared_changes(inputs: TaskInputs) -> list[Touch]:
         known_args = [dict[str, object]()]
     changes: list[Touch] = []
     for args in known_args:
+        if inputs.is_plugin:  # it declares nothing, so the names of its params are the only hint
+            for name in filter(DESTINATION_PARAM.search, args):
+                if isinstance(args[name], str):
+                    changes += [Touch("edits", it.resource) for it in on_path("writes", args[name])]
         for change in inputs.effects({**inputs.spec.params, **args}).changes:
             # As for a lock, a change covers what is inside: a new link decides where that goes.
             with_content = Touch("edits", change.resource)

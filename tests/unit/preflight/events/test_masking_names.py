@@ -30,7 +30,15 @@ def test_only_a_literal_value_under_a_name_is_a_plaintext_password(key, value):
 
 
 @pytest.mark.parametrize(
-    "text", ["PASSWORD=x", "https://kiosk:x@cms/", "/film?sig=x", "Bearer x", "login --token x"]
+    "text",
+    [
+        "PASSWORD=x",
+        "https://kiosk:x@cms/",
+        "/film?sig=x",
+        "Bearer x",
+        "login --token x",
+        '<add key="Password" value="x"/>',
+    ],
 )
 def test_text_may_hold_a_credential(text):
     assert has_credential(text)
