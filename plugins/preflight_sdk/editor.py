@@ -99,7 +99,8 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
     for argument in arguments:
         kind = object if argument.annotation is argument.empty else argument.annotation
         # In a settings file, a source is a value, which must not become a path of the controller.
-        metadata = {"format": "text"} if "source" in argument.name else {}
+        is_value = argument.name == "src" or "source" in argument.name
+        metadata = {"format": "text"} if is_value else {}
         if argument.default is argument.empty:
             fields.setdefault(argument.name, (kind, field(metadata=metadata)))
         else:

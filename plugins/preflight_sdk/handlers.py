@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from os.path import isabs
 from queue import Empty, SimpleQueue
 from threading import Lock, Thread
 from time import sleep
@@ -121,7 +122,10 @@ def describe(exc: BaseException) -> str:
         return str(exc)
     if isinstance(exc, SystemExit):
         return f"the handler called sys.exit({exc.code!r})"
-    return f"{type(exc).__name__}: {exc}{_source_location(exc)}"
+    text = f"{type(exc).__name__}: {exc}{_source_location(exc)}"
+    if isinstance(exc, FileNotFoundError) and "." in str(exc.filename) and not isabs(exc.filename):
+        return f"{text}\nto open a file beside the playbook, end its param's name in _src"
+    return text
 
 
 def _source_location(exc: BaseException) -> str:

@@ -181,9 +181,10 @@ class Dependencies:
         self, task: TaskSpec, keys: Sequence[str], name: str, lookup: SourceLookup
     ) -> None:
         """Add what exists. A bare word means a folder only in a param named like a source."""
+        gets_full_path = len(keys) == 1 and PATH_PARAM.match(keys[0])
 
         def warn(message: str) -> None:
-            if PATH_PARAM.match(keys[-1]) and task.problem(message) not in self.warnings:
+            if gets_full_path and task.problem(message) not in self.warnings:
                 self.warnings.append(task.problem(message))
 
         paths = {lookup.find(name, warn)}
@@ -191,7 +192,7 @@ class Dependencies:
             if any(map(packed.exists, paths)):
                 warn(f"{name} is not bundled: if the plugin reads it, write a relative path")
             return
-        if not PATH_PARAM.match(keys[-1]):  # the plugin may open it by the name as written
+        if not gets_full_path:  # the plugin may open it by the name as written
             paths.add(_absolute(name, [self._start]))
         is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
         if is_path or not DESTINATION_PARAM.search(keys[-1]):

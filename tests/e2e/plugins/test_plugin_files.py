@@ -42,7 +42,8 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
 
     tasks = [
         opening("opened", "args['src']", src="film"),
-        opening("nested", "args['files'][0]['src']", files=[{"src": "film"}]),
+        task(f"handle.copy('{out}/nested', args['files'][0]['src'])", files=[{"src": "film"}]),
+        task(f"handle.put_file('{out}/data', args['v']['src'].encode())", v={"src": "film"}),
         {**opening("looped", "args['src']", src="{{ item }}"), "for_each": ["film", "film"]},
         opening("configured", "ctx.config['source']"),
         opening("fallback", "args['src']", src="only-here"),
@@ -67,7 +68,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         Path(__file__).parents[3] / "plugins/preflight-plugin-signage_sync", project / "plugins"
     )
     expected = dict.fromkeys(("opened", "nested", "looped", "configured", "copied"), "lobby")
-    expected |= {"synced": "lobby", "fallback": "other", "action": "action"}
+    expected |= {"synced": "lobby", "fallback": "other", "action": "action", "data": "film"}
 
     def apply(folder, *args):
         outcome = preflight(folder, "apply", *args, "--output", "json")
@@ -159,6 +160,7 @@ def test_mistakes_are_reported_as_for_built_in_modules(tmp_path):
     write(
         tmp_path,
         probe("CheckResult(not handle.run_command('sleep 60 >/dev/null 2>&1 &'))"),
+        probe("open('prices.csv')", ignore_errors=True),
         probe(mirror, for_each=["a", "b"]),
         probe(apply=f"handle.put_file('{tmp_path}/f', b'', mode=440)"),
     )
@@ -166,6 +168,7 @@ def test_mistakes_are_reported_as_for_built_in_modules(tmp_path):
     killed, deleted = warnings(outcome)
     assert "in the background was killed" in killed
     assert "delete each other's files" in deleted
+    assert "end its param's name in _src" in outcome.out
     assert "0o440" in events(outcome, "task_finished")[-1]["error"]
 
 

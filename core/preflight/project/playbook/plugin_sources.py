@@ -51,7 +51,10 @@ class SourceLookup(NamedTuple):
     def with_full_paths(
         self, args: Mapping[str, object], schema: object, warn: Callable[[str], None]
     ) -> dict[str, object]:
-        """Replace the name of each source that the plugin would not find by itself."""
+        """Replace the name of each source that the plugin would not find by itself.
+
+        A map in a param stays as it is: it may be data for the target, such as a playlist.
+        """
         properties = as_dict(as_dict(schema).get("properties"))
         return {
             key: self._located(str(key), value, as_dict(properties.get(key)), warn)
@@ -63,8 +66,6 @@ class SourceLookup(NamedTuple):
     ) -> object:
         if "enum" in schema or "pattern" in schema or schema.get("format") == "text":
             return value
-        if entries := as_dict(value):
-            return self.with_full_paths(entries, schema, warn)
         if items := as_list(value):
             return [self._located(key, item, as_dict(schema.get("items")), warn) for item in items]
         if not (isinstance(value, str) and value and PATH_PARAM.match(key) and may_be_path(value)):
