@@ -18,6 +18,7 @@ from preflight.errors import Reason
 from preflight.events import (
     Change,
     Event,
+    HealthChecked,
     ItemFinished,
     Outlook,
     PlannedAction,
@@ -162,8 +163,15 @@ class Differences:
         elif isinstance(event, PlanRefused):
             for violation in event.violations:
                 self._add_failure(event, f"refused: {violation.message}")
+        elif isinstance(event, HealthChecked) and event.verdict == "unhealthy":
+            reason = f"unhealthy: {event.reason}"
+            is_told = event.target in self.failed_checks.get(reason, ())
+            if self.is_apply and event.phase != "before" and not is_told:
+                self._add_failure(event, reason)
         elif isinstance(event, TargetFinished):
-            if event.status in ("cancelled", "not_started") or event.counts.cancelled:
+            if event.reason == Reason.HALTED:
+                self._add_failure(event, "untouched, because the rollout halted")
+            elif event.status in ("cancelled", "not_started") or event.counts.cancelled:
                 run = "apply" if self.is_apply else "check"
                 self._add_failure(event, f"the {run} did not finish")
             elif event.status != "ok" and event.target not in self._explained:

@@ -51,6 +51,7 @@ class Waves:
         self.planned: RolloutPlanned | None = None  # records of 0.4.0 have none
         self.waves: list[Wave] = []
         self.wave_of: dict[str, int] = {}  # in the order in which the targets joined
+        self.passed_earlier: set[str] = set()  # a retry does not check their tasks
         self.current = 0
         self.status = RolloutChanged(state="running", wave=1)
         self.judgements: dict[str, TargetJudged] = {}
@@ -65,6 +66,7 @@ class Waves:
         """Apply one event."""
         if isinstance(event, RunStarted) and event.rollout is not None:
             self.plan = event.rollout
+            self.passed_earlier = {name for wave in self.plan.waves for name in wave.passed}
             self._set_waves(self.plan.waves)
         if self.plan is None:
             return
@@ -119,8 +121,7 @@ class Waves:
         text = "nothing to change"
         if count:
             text = f"{count} to change in {pluralize(len(planned.waves), 'wave')}"
-        passed = {name for wave in self.plan.waves for name in wave.passed}
-        in_order = set(planned.in_order) - passed  # a retry does not check the tasks of those
+        in_order = set(planned.in_order) - self.passed_earlier
         verdicts = [self.after[name].verdict for name in in_order if name in self.after]
         unwell = verdicts.count("unhealthy") + verdicts.count("unknown")
         others = {
@@ -137,6 +138,16 @@ class Waves:
     def is_halted(self) -> bool:
         """Whether no further target will start."""
         return self.status.state == "halted"
+
+    @property
+    def still_unhealthy(self) -> list[str]:
+        """The targets that were unhealthy at the first check, and have not recovered."""
+        latest = self.before | self.after
+        return sorted(
+            name
+            for name, before in self.before.items()
+            if before.verdict == latest[name].verdict == "unhealthy"
+        )
 
     def needs_soak(self, target: str) -> bool:
         """Return whether a retry has to watch the target, even if all its tasks are done."""

@@ -48,7 +48,7 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
-from preflight.run.rollout.planning import rollout_warnings
+from preflight.run.rollout.planning import going_on_without, rollout_warnings, untested_handlers
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling.concurrent_runs import ActiveRun, find_active_runs, wait_for_runs
 from preflight.run.state.digests import Digests, ensure_key, random_key
@@ -146,8 +146,10 @@ class Engine:
             self._warnings += rollout_warnings(
                 self._rollout,
                 has_health=any(plan.health for plan in self._plans),
-                is_retry=request.retry is not None,
             )
+            self._warnings += untested_handlers(self._plans)
+            if left_out := prepared.broken_but_left_out():
+                self._warnings.append(going_on_without(left_out))
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():

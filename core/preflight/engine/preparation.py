@@ -167,6 +167,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         )
         return plan_waves(options, self.project, targets, unproven, passed)
 
+    def broken_but_left_out(self) -> set[str]:
+        """Return the targets that a rollout would begin with, had they been selected."""
+        others = {host.name for host in self.project.hosts} - {
+            plan.host.name for plan in self.plans
+        }
+        return targets_to_resume(past_applies(self.project.folder, self.playbook.path), others)
+
     def may_forget_handlers(self) -> bool:
         """Return whether neither a record nor a review can tell which on_change tasks are due."""
         has_handlers = any(task.on_change for task in self.playbook.main_tasks)

@@ -91,7 +91,7 @@ def test_a_target_that_broke_after_its_change_has_to_be_left_out_only_once(site)
     site.apply("-e", "style=bad", code=1)
     site.write("a.dead", "")
     assert "-t '!a'" in site.apply("-e", "style=new", code=1)
-    site.apply("-e", "style=new", "-t", "!a")
+    assert "going on without a" in site.apply("-e", "style=new", "-t", "!a")
     assert "halted" not in site.apply("-e", "style=newer", code=1)
     assert site.showing("newer") == "abc"
 
@@ -125,6 +125,7 @@ def test_the_closing_lines_name_an_unhealthy_target(site):
     site.write("a.dead", "")
     *_, failure, summary = site.apply("-e", "style=new", code=1).split("\n\n")
     assert failure.startswith("! Unhealthy: a\n    Browser: ")
+    assert failure.endswith("already failed before this run's changes on a")
     assert "2 ok, 1 failed" in summary
 
 
@@ -152,3 +153,25 @@ def test_only_a_fresh_checkout_warns_that_a_restart_may_be_due(site):
     assert "keep .preflight/" not in site.apply()
     site.forget()
     assert "keep .preflight/" in site.apply()
+
+
+def test_a_retry_brings_the_fix_to_a_broken_target_whose_last_task_failed(site):
+    site.configure({**sh("! grep -q bad {{ screen }}"), "read_only": True}, style="bad")
+    site.apply("--run-id", "bad", code=1)
+    report = site.run("replay", "bad", "--output", "markdown", code=1)
+    assert "the rollout halted" in report
+    assert "unhealthy" in report
+    assert "wave 1 starts: a" in site.run("retry", "-e", "style=new")
+    assert site.showing("new") == "abc"
+
+
+def test_warns_before_the_first_wave_if_tags_leave_out_a_restart(site):
+    site.configure({**sh("true"), "on_change": ["Show"], "tags": "restart"}, style="new")
+    assert "soak may not test" in site.apply("--skip-tags", "restart").partition("wave 1")[0]
+
+
+def test_a_halted_review_advises_a_new_review(site):
+    site.configure(style="bad")
+    site.run("check", "site.yml", "--save", "r.json")
+    output = site.run("apply", "--reviewed", "r.json", code=1)
+    assert "Next, after a fix: preflight check site.yml --save r.json" in output

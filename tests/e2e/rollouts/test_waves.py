@@ -106,7 +106,9 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
         sh("test {{ target.name }} = a -o {{ value }} = 2"), WRITE, health=[LOOK], vars={"value": 1}
     )
     site.apply("--waves", "1", code=1)
-    assert "3 ok" in site.run("retry", "-e", "value=2")
+    output = site.run("retry", "-e", "value=2")
+    assert "3 ok" in output
+    assert "2 machines changed, 1 left as before" in output
     assert values(site) == ["1", "2", "2"]
     assert "nothing is left to retry" in site.run("retry")
 
@@ -144,6 +146,7 @@ def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     site.run("check", "site.yml", "--save", "review.json")
     site.edit("site.yml", "typo", "fixed")
     output = site.run("apply", "--reviewed", "review.json", "--waves", "1", code=3)
+    assert "The review does not cover a, b, c" in output
     assert "page" in output.partition("nothing was changed, because ")[2].splitlines()[0]
     assert "preflight retry" not in output
 

@@ -33,6 +33,7 @@ def identify(inputs: TaskInputs, plan: TargetPlan, results: Sequence[ItemResult]
         values=frozenset(_digest([spec.key, value]) for value in _values_read(inputs, plan)),
         items=frozenset(_digest([spec.key, item]) for item in items),
         diffs=frozenset(_digest([spec.key, _added_lines(diff)]) for diff in diffs if is_plugin),
+        is_handler=bool(spec.on_change),
         only_deletes=bool(diffs) and all(diff.after is None for diff in diffs),
     )
 

@@ -38,12 +38,14 @@ from preflight.run.rollout.members import (
     Members,
     State,
 )
-from preflight.run.rollout.planning import is_all_at_once
+from preflight.run.rollout.planning import going_on_without, is_all_at_once
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.watching import MemberRun, Watcher
 from preflight.run.rollout.waves import WaveFormer, not_at_risk
 from preflight.run.scheduling.barriers import Barriers
+from preflight.system.listing import first_few
 
+_MAX_NAMES = 8
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
 _NO_RECORD = (
@@ -334,6 +336,13 @@ class Rollout:
         gone = set(self._unreachable)
         offline = [m.name for m in members if m.name in gone or m.state is State.OFFLINE]
         self._emit(RolloutPlanned(waves=waves, in_order=in_order, offline=offline))
+        if waves and waves[0].kind == "resumed":
+            names = first_few(waves[0].targets, _MAX_NAMES)
+            summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
+            self._emit(Diagnostic(level="info", summary=summary))
+        absent = {m.name for m in members if m.is_resumed and m.state is not State.QUEUED}
+        if waves and (absent := absent.difference(in_order)):
+            self._emit(Diagnostic(level="warning", summary=going_on_without(absent)))
         if in_order and self._may_forget_handlers:
             self._emit(Diagnostic(level="warning", summary=_NO_RECORD))
 

@@ -22,6 +22,7 @@ class TaskChange(msgspec.Struct, frozen=True):
     items: frozenset[str] = frozenset()  # of a loop
     diffs: frozenset[str] = frozenset()  # of a plugin, which may get its content from anywhere
     only_deletes: bool = False
+    is_handler: bool = False
 
 
 class Findings(msgspec.Struct, frozen=True, kw_only=True):

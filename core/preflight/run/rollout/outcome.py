@@ -55,6 +55,11 @@ class RolloutOutcome(msgspec.Struct):
         """Whether it halted, or ended before a target that it called was judged for good."""
         return self.halt is not None or bool((self.unproven & self.called) - self.failed)
 
+    @property
+    def broken(self) -> set[str]:
+        checked = self.unproven & self.called & self._latest.keys()
+        return {name for name in checked if self._latest[name].verdict == "unhealthy"}
+
     def update(self, event: Event) -> None:
         match event:
             case RunStarted() if event.rollout is not None:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import PlannedWave, RolloutPlan
+from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project, select
 from preflight.project.rollout import (
     REST,
@@ -87,16 +88,11 @@ def is_all_at_once(plan: RolloutPlan) -> bool:
     return [wave.kind for wave in plan.waves] == ["rest"] and not plan.soak_ms
 
 
-def rollout_warnings(plan: RolloutPlan, *, has_health: bool, is_retry: bool) -> list[str]:
+def rollout_warnings(plan: RolloutPlan, *, has_health: bool) -> list[str]:
     """Return what makes a rollout go otherwise than its options suggest."""
     warnings: list[str] = []
     for wave in plan.waves:
-        if wave.kind == "resumed" and not is_retry:
-            names = first_few(wave.targets, _MAX_NAMES)
-            warnings.append(
-                f"{names}: changed by a rollout that did not finish, so this one begins there"
-            )
-        elif wave.passed:
+        if wave.passed:
             names = first_few(wave.passed, _MAX_NAMES)
             warnings.append(f"{names}: passed earlier, so only apply gives them a fix or a revert")
         elif wave.kind == "size" and amount(wave.name, 0) is None:
@@ -107,6 +103,24 @@ def rollout_warnings(plan: RolloutPlan, *, has_health: bool, is_retry: bool) -> 
             "add 'health' to check the targets after each wave"
         )
     return warnings
+
+
+def untested_handlers(plans: Sequence[TargetPlan]) -> list[str]:
+    """Warn of the on_change tasks that tags leave out, although their causes run."""
+    names = {
+        task.name: None
+        for plan in plans
+        for task in plan.tasks
+        if task.key in plan.skipped_by_tag and not plan.skipped_by_tag.issuperset(task.on_change)
+    }
+    return [f"the tags leave out {name!r}, so the soak may not test the change" for name in names]
+
+
+def going_on_without(resumed: Collection[str]) -> str:
+    return (
+        f"going on without {first_few(sorted(resumed), _MAX_NAMES)}, where a rollout stopped: "
+        "if its change is still bad, another target will break"
+    )
 
 
 def _members(project: Project, name: str) -> list[str]:

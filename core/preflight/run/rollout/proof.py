@@ -76,7 +76,20 @@ class Proof:
     def was_first(self, member: Member) -> bool:
         """Return whether a target was the first to try more than values of its own."""
         digests = {digest for _, digest in self._tried[member]}
-        return _ITSELF in digests or bool(self._shared(digests))
+        is_new = _ITSELF in digests or bool(self._shared(digests))
+        return is_new and not self._only_catches_up(member)
+
+    def _only_catches_up(self, member: Member) -> bool:
+        """Return whether a healthy target of its kind already had all that this one has tried."""
+        needs = member.findings.needs
+        if not self._tried[member] <= _parts(member, needs):
+            return False
+        wanted = self._all_versions(change for change in needs if not change.is_handler)
+        return bool(wanted) and any(
+            wanted <= self._all_versions(other.findings.has)
+            for other in self._members.having(State.UNCHANGED)
+            if not other.is_unwell and member.check_keys <= other.check_keys
+        )
 
     def is_unforeseen(self, member: Member, change: TaskChange) -> bool:
         """Return whether nobody has tried a task, and the first check could not tell about it."""
@@ -91,8 +104,7 @@ class Proof:
         holders: defaultdict[_Version | str, list[Member]] = defaultdict(list)
         for member in self._members:
             got = member.findings.needs if member.state is State.PASSED else []
-            changes = [*member.findings.has, *got]
-            versions = [each for change in changes for each in self._versions(change)]
+            versions = self._all_versions([*member.findings.has, *got])
             for key in (*versions, *member.findings.done):
                 holders[key].append(member)
         needs = {
@@ -113,6 +125,9 @@ class Proof:
                 if holder.is_unhealthy and not is_cleared and not is_chance:
                     suspects[task].add(holder)
         return suspects
+
+    def _all_versions(self, changes: Iterable[TaskChange]) -> set[_Version]:
+        return {version for change in changes for version in self._versions(change)}
 
     def _versions(self, change: TaskChange) -> list[_Version]:
         values = self._shared(change.values)

@@ -96,6 +96,8 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         if review:
             return again("Next", "check", *_flag("--save", review_file or "review.json"))
         return again("Next", "apply")
+    if review and results.waves.is_halted and Kind.UNHEALTHY in kinds:  # a fix voids the review
+        return again(label, "check", *_flag("--save", review_file or "review.json"))
     is_only_health = bool(kinds) and kinds <= {Kind.UNHEALTHY, Kind.HEALTH_UNKNOWN}
     if is_only_health and is_complete and results.waves.plan is None and not results.change_count():
         return again(label, "health" if review else "apply")

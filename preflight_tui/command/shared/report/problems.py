@@ -226,6 +226,8 @@ class Problems:
     ) -> None:
         key, name = task
         headline = kind.value.format(task=name or "The playbook")
+        if kind is Kind.NOT_AS_REVIEWED and not name:
+            headline = "The review does not cover"
         problem = self._problems.setdefault((kind, key), Problem(kind, headline))
         cause = problem.causes.setdefault(self._without_target(event.target, text), Cause())
         cause.texts[event.target] = text

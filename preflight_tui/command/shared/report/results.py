@@ -98,6 +98,8 @@ class Results:
             return "healthy" if target in self.healthy else "without a health result"
         if self.is_command:
             return "succeeded"
+        if target in self.waves.passed_earlier:
+            return "left as before"
         if is_changed:
             return "would change" if self.is_check else "changed"
         return "unchanged" if kinds & {Kind.NOT_APPROVED, Kind.UNDECIDED} else UP_TO_DATE

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from preflight.control import RunControl
 from preflight.errors import ConfigError, ModuleError, Reason, TargetOfflineError
 from preflight.events import (
+    Diagnostic,
     HealthChecked,
     HealthStarted,
     RolloutChanged,
@@ -450,7 +451,7 @@ async def test_a_resumed_target_is_not_excused_as_already_unhealthy(project):
 
 def test_warns_if_the_first_wave_is_empty_or_nothing_is_proved(project):
     plan = plan_waves(RolloutOptions(waves="lobby,rest"), project, ["k0", "k1"], ())
-    empty, unproved = rollout_warnings(plan, has_health=False, is_retry=False)
+    empty, unproved = rollout_warnings(plan, has_health=False)
     assert "'lobby' has no target" in empty
     assert "a wave passes if its tasks succeed" in unproved
 
@@ -671,3 +672,15 @@ async def test_a_pause_does_not_prolong_the_last_soak(project):
 async def test_a_fix_goes_to_a_broken_one_of_the_resumed_targets_first(project):
     fleet = Fleet(project, "1,rest", {"k2": "cured"}, count=3, unproven=["k1", "k2"])
     assert (await fleet.run(), fleet.changed) == (0, ["k2", "k1", "k0"])
+
+
+async def test_a_broken_target_that_only_catches_up_is_not_the_first(project):
+    fleet = Fleet(project, "1", {"k0": "converged", "k1": "was blank"}, count=2)
+    assert (await fleet.run(), fleet.changed, fleet.states) == (1, ["k1"], [])
+
+
+async def test_warns_if_it_cannot_begin_with_the_broken_target(project):
+    fleet = Fleet(project, "1", {"k0": "offline"}, count=2, unproven=["k0"])
+    assert (await fleet.run(), fleet.changed) == (1, ["k1"])
+    (warning,) = fleet.recorder.of(Diagnostic)
+    assert warning.summary.startswith("going on without k0")

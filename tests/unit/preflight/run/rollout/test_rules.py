@@ -92,6 +92,8 @@ class Job:
         self.resumed = targets_to_resume(venue.history, NAMES)
         self.plan = plan_waves(RolloutOptions(soak="1ms", **options), PROJECT, NAMES, self.resumed)
         self.has_suspect = any(self.only_dark_have(piece) for piece in USERS)
+        current = [name for name in self.included - self.dark if not venue.lacks(name)]
+        self.in_use = {piece for piece, who in USERS.items() if set(who).intersection(current)}
         self.checked, self.changed, self.first = set(), [], {}
         review = self.review() if self.is_reviewed else None
         self.checked.clear()
@@ -173,6 +175,8 @@ class Job:
     async def apply(self, args, ctx):
         name, piece, venue = ctx.target.name, ctx.task, self.venue
         assert name in self.included <= self.checked, "rule 1"
+        if piece in self.in_use and venue.is_dark(self.first.get(piece, name)):
+            self.first[piece] = name  # the other one was not the first to get it
         first = self.first.setdefault(piece, name)
         if first != name:
             soaks = self.recorder.of(WaveChanged, state="soaking")
@@ -234,7 +238,7 @@ class Venue(RuleBasedStateMachine):
             self.history, self.broken_by_halt = [], set()
         job = Job(self, **options)
         assert self.broken_by_halt <= job.resumed, "rule 5"
-        if any(map(self.is_dark, job.first.values())):
+        if any(self.is_dark(name) for key, name in job.first.items() if key not in job.in_use):
             assert job.is_halted, "rule 4"
         if not job.is_halted:
             assert not any(map(self.lacks, job.included))
