@@ -162,9 +162,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         rollout = plan_waves(options, self.project, targets, unproven, passed)
         if rollout is None or not with_history or is_all_at_once(rollout):
             return rollout
-        unproven |= targets_to_resume(
-            past_applies(self.project.folder, self.playbook.path), targets
-        )
+        unproven |= self._to_resume(targets)
         return plan_waves(options, self.project, targets, unproven, passed)
 
     def broken_but_left_out(self) -> set[str]:
@@ -172,7 +170,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         others = {host.name for host in self.project.hosts} - {
             plan.host.name for plan in self.plans
         }
-        return targets_to_resume(past_applies(self.project.folder, self.playbook.path), others)
+        return self._to_resume([*others])
+
+    def _to_resume(self, targets: list[str]) -> set[str]:
+        files = {task.file for task in self.playbook.main_tasks}
+        return targets_to_resume(
+            past_applies(self.project.folder, self.playbook.path, files), targets
+        )
 
     def may_forget_handlers(self) -> bool:
         """Return whether neither a record nor a review can tell which on_change tasks are due."""

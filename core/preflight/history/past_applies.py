@@ -1,8 +1,9 @@
-"""Find the recorded applies of a playbook."""
+"""Find the recorded applies of a playbook, of its imports, and of those that import it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import os
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,9 +15,12 @@ from preflight.request import load_request
 from preflight.run.rollout.outcome import PastApply
 
 
-def past_applies(project: Path, playbook: Path) -> Iterator[PastApply]:
+def past_applies(
+    project: Path, playbook: Path, task_files: Iterable[Path] = ()
+) -> Iterator[PastApply]:
     """Yield them, the newest first. Their events are read on demand."""
     name = playbook_name(project, playbook.absolute())
+    imports = {playbook_name(project, file.absolute()) for file in task_files}
     for run in list_runs(project):
         if run.started is None or run.started.mode != "apply":
             continue
@@ -25,9 +29,9 @@ def past_applies(project: Path, playbook: Path) -> Iterator[PastApply]:
             request = load_request(run.folder)
             path = Path(request.folder or "", request.playbook)
             has_tags = bool(request.tags or request.skip_tags)
-        if playbook_name(project, path) == name:
-            status = run.finished.status if run.finished else ""
-            yield PastApply(run.started, status, has_tags, _events(run))
+        other, files = playbook_name(project, path), {each.file for each in run.started.sources}
+        if other == name or other in imports or os.path.abspath(playbook) in files:
+            yield PastApply(run.started, run.finished, has_tags or other != name, _events(run))
 
 
 def _events(run: PastRun) -> Iterator[Event]:

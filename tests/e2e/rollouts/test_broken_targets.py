@@ -170,8 +170,21 @@ def test_warns_before_the_first_wave_if_tags_leave_out_a_restart(site):
     assert "soak may not test" in site.apply("--skip-tags", "restart").partition("wave 1")[0]
 
 
-def test_a_halted_review_advises_a_new_review(site):
+def test_a_halted_review_advises_a_new_review_which_begins_with_the_broken_target(site):
     site.configure(style="bad")
     site.run("check", "site.yml", "--save", "r.json")
     output = site.run("apply", "--reviewed", "r.json", code=1)
     assert "Next, after a fix: preflight check site.yml --save r.json" in output
+    site.configure(style="bad2")
+    site.run("retry", code=3)
+    site.run("check", "site.yml", "--save", "r.json")
+    site.run("apply", "--reviewed", "r.json", code=1)
+    assert site.showing("bad") == "a"
+
+
+@pytest.mark.parametrize("playbooks", [("all.yml", "site.yml"), ("site.yml", "all.yml")])
+def test_a_playbook_and_its_import_share_a_halt(site, playbooks):
+    site.write("all.yml", "import: [site.yml]")
+    for playbook in playbooks:
+        site.run("apply", playbook, "-e", f"style=bad-{playbook}", code=1)
+    assert site.showing("bad") == "a"

@@ -120,4 +120,4 @@ def describe_suspects(suspects: Mapping[str, set[Member]], changes: Iterable[Tas
 
 def _way_around(members: Collection[Member]) -> str:
     others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
-    return f"; if the change is not the cause, use apply and add -t {others}"
+    return f"; if the change is not the cause, add -t {others} to the same apply"

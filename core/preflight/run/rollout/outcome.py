@@ -11,6 +11,7 @@ from preflight.events import (
     HealthChecked,
     RolloutChanged,
     RolloutPlanned,
+    RunFinished,
     RunStarted,
     TargetJudged,
     TaskStarted,
@@ -110,11 +111,11 @@ def follow_rollout(events: Iterable[Event], unproven: Iterable[str] = ()) -> Rol
 
 
 class PastApply(msgspec.Struct, frozen=True):
-    """An apply of the playbook. ``status`` is empty if it was killed."""
+    """An apply of the playbook. It ``is_partial`` if it may have had other tasks."""
 
     started: RunStarted
-    status: str
-    has_tags: bool
+    finished: RunFinished | None
+    is_partial: bool
     events: Iterable[Event]
 
 
@@ -126,16 +127,17 @@ def targets_to_resume(applies: Iterable[PastApply], targets: Collection[str]) ->
     """
     undecided, resumed, reached = set(targets), set[str](), set[str]()
     for past in applies:
-        in_waves = past.started.rollout is not None
-        is_read = in_waves and (past.status != "ok" or past.has_tags)
+        in_waves, end = past.started.rollout is not None, past.finished
+        is_read = in_waves and (past.is_partial or not end or end.status != "ok")
         outcome = follow_rollout(past.events if is_read else ())
-        covered = outcome.called if in_waves and past.has_tags else past.started.targets
+        covered = outcome.called if in_waves and past.is_partial else set(past.started.targets)
         waiting = outcome.queued - outcome.changed
-        if not outcome.is_cut_short and past.status not in ("", "cancelled"):
-            reached.update(covered)
+        if end and end.status != "cancelled" and not outcome.is_cut_short:
+            covered = covered - (outcome.unproven - outcome.called)  # offline or refused
+            reached.update(covered if end.tasks.changed else ())
         elif not (waiting and waiting <= reached):
             resumed |= (outcome.unproven - outcome.failed_but_healthy) & undecided
-        undecided.difference_update(covered)
+        undecided -= covered
         if not undecided:
             break
     return resumed

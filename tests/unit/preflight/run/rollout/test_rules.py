@@ -244,9 +244,10 @@ class Venue(RuleBasedStateMachine):
             assert not any(map(self.lacks, job.included))
         if job.end.exit_code == 0:
             assert not any(self.is_dark(name) or self.lacks(name) for name in NAMES)
-        self.broken_by_halt = {n for n in NAMES if job.is_halted and self.is_dark(n)} - job.dark
+        self.broken_by_halt -= set(NAMES) if job.changed else job.included
+        self.broken_by_halt |= {n for n in NAMES if job.is_halted and self.is_dark(n)} - job.dark
         (started,) = job.recorder.of(RunStarted)
-        self.history.insert(0, PastApply(started, job.end.status, False, job.recorder.events))
+        self.history.insert(0, PastApply(started, job.end, False, job.recorder.events))
         return job
 
     @rule(job=jobs)
