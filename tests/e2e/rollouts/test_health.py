@@ -202,7 +202,7 @@ async def test_health_can_be_evaluated_again(site, processes, monkeypatch):
 
     kind = TargetRun if processes == 1 else RemoteTargetRun
 
-    async def run_and_soak(run, slot, barriers, original=kind.run):
+    async def run_and_soak(run, slot, barriers, gate, original=kind.run):
         status = await original(run, slot, barriers, gate)
         if not seen:
             seen.append((await run.check_health()).verdict)
