@@ -92,7 +92,7 @@ def rollout_warnings(plan: RolloutPlan, *, has_health: bool) -> list[str]:
     """Return what makes a rollout go otherwise than its options suggest."""
     warnings: list[str] = []
     for wave in plan.waves:
-        if wave.passed:
+        if wave.passed and wave.passed != wave.targets:  # else nothing called for a fix
             names = first_few(wave.passed, _MAX_NAMES)
             warnings.append(f"{names}: passed earlier, so only apply gives them a fix or a revert")
         elif wave.kind == "size" and amount(wave.name, 0) is None:

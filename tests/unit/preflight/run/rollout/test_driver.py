@@ -684,3 +684,9 @@ async def test_warns_if_it_cannot_begin_with_the_broken_target(project):
     assert (await fleet.run(), fleet.changed) == (1, ["k1"])
     (warning,) = fleet.recorder.of(Diagnostic)
     assert warning.summary.startswith("going on without k0")
+
+
+@pytest.mark.parametrize("unproven", [[], ["k1"]])
+def test_a_retry_warns_of_passed_targets_only_if_another_needs_a_fix(project, unproven):
+    plan = plan_waves(RolloutOptions(waves="1"), project, NAMES, unproven, passed=["k0"])
+    assert len(rollout_warnings(plan, has_health=True)) == len(unproven)
