@@ -104,6 +104,7 @@ def test_same_jobs_have_the_same_outcome(tmp_path):
                 assert (diffs[path]["after"] == "v=new\n") == JOBS[name].is_shown, path
                 assert lines_of(diffs[path]) == lines_of(diffs[f"{tmp_path}/file.{name}.0"]), path
         assert SECRET not in outcome.out
+        assert "editor.exposed.0 gets a secret" in outcome.out
 
     warnings = [*outcome.err.splitlines(), *map(str, events(outcome, "diagnostic"))]
     warned = "\n".join(text for text in warnings if "set mode: " in text)

@@ -9,6 +9,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import ProjectSettings
 
 PLAN_NAME = "plan.json"
+EMPTY_MARKER = ".preflight-empty"  # stands for an empty folder, as a bundle holds only files
 FILES_DIR = "files"
 """The bundle directory that mirrors the project's files."""
 

@@ -23,7 +23,7 @@ from preflight.bundles.manifest import (
     Machine,
     Manifest,
 )
-from preflight.bundles.plan_file import FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
+from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
 from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, Problem
@@ -132,8 +132,8 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         for name, file in sorted(files.items()):
             if not file.is_dir():
                 writer.add(name, file, mode=file.stat().st_mode & 0o755)
-            elif name not in parents:  # a bundle holds only files, and sync ignores this one
-                writer.add(f"{name}/.preflight-empty", b"")
+            elif name not in parents:
+                writer.add(f"{name}/{EMPTY_MARKER}", b"")
             if links := dependencies.links.get(file):
                 writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
         _mark_project(writer, project_of(playbook.parent), layout)
@@ -199,10 +199,12 @@ def _list_files(
 
 
 def _expand(root: Path, dependencies: Dependencies) -> Iterator[Path]:
-    """Yield the files of a source, and also its directories if it is synced."""
+    """Yield the files and directories of a source."""
     yield from (root / name for name in dependencies.folders.get(root, ()))
     if root not in dependencies.folders or root in dependencies.whole:
-        yield from filter(Path.is_file, root.rglob("*") if root.is_dir() else [root])
+        for path in (root, *root.rglob("*")):
+            if path.is_file() or (path.is_dir() and not path.is_symlink()):
+                yield path
 
 
 def _mark_project(writer: BundleWriter, project: Path, layout: Layout) -> None:

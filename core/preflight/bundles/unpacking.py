@@ -15,7 +15,7 @@ import msgspec
 from preflight.bundles.layout import relocate
 from preflight.bundles.legacy import is_legacy_plan, read_legacy_plan
 from preflight.bundles.manifest import Manifest
-from preflight.bundles.plan_file import FILES_DIR, PLAN_NAME, BundledPlan, decode_plan
+from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, decode_plan
 from preflight.bundles.reader import BundleReader
 from preflight.bundles.selection import machine_mismatch
 from preflight.bundles.signature import verify_signature
@@ -72,7 +72,11 @@ def open_bundle(
         home = state / slug(manifest.target.name)
         content = _claim_directory(home)
         try:
-            bundle.unpack(content, () if whole else _stay_packed(manifest, content))
+            kept = set[str]() if whole else _stay_packed(manifest, content)
+            bundle.unpack(content, kept)
+            for name in manifest.files.keys() - kept:
+                if name.endswith(f"/{EMPTY_MARKER}"):  # a plugin would take it for content
+                    (content / name).unlink()
         except BaseException:
             shutil.rmtree(content, ignore_errors=True)
             raise

@@ -132,6 +132,9 @@ class FileRules:
             self._warn_of_secret(path, ctx)
 
     def _warn_of_secret(self, path: str, ctx: TaskContext) -> None:
+        # An earlier task of a dry run may restrict the file, or on Windows its folder.
+        if any(is_windows(ctx) or touch.path == path for touch in ctx.unapplied):
+            return
         message = readable_secret_warning(path, windows=is_windows(ctx))
         takes_mode = is_windows(ctx) or "mode" in (self._params or ())
         self.warn(message if takes_mode else f"{message}, where the plugin writes it", ctx)
@@ -178,7 +181,7 @@ class FileRules:
     def _would_expose(self, text: str, ctx: TaskContext) -> bool:
         # A plugin without the param may choose a mode in its apply.
         is_mode_known = is_windows(ctx) or "mode" in (self._params or ())
-        return ctx.dry_run and not ctx.unapplied and is_mode_known and ctx.mask(text) != text
+        return ctx.dry_run and is_mode_known and ctx.mask(text) != text
 
     def _has_content(self, change: Change) -> bool:
         if change in self._from_builtins or change.path.endswith(_PERMISSIONS):

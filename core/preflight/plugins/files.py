@@ -180,7 +180,7 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     check = await ctx.run_builtin(module, args, _for_builtin(ctx), apply)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
-    if check.forecast and params.mode is None and not ctx.unapplied:
+    if check.forecast and params.mode is None:
         await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)
     return ctx.visible_changes(check)
 

@@ -50,6 +50,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         task(f"handle.copy('{out}/copied', args['logo'])", logo="logo"),
         {"module": "signage_sync", "params": {"source": "media", "dest": f"{out}/media"}},
         {**task(f"handle.copy('{tmp_path}/built', 'un' + 'named')"), "ignore_errors": True},
+        task(f"handle.copy('{out}/tree', args['src'])", src="media"),
         {"uses": "own/show"},
     ]
     names = ("film", "logo", "media/synced", "unnamed")
@@ -63,6 +64,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         "lobby/site.yml": {"plugins": {"probe": {"config": {"source": "film"}}}, "tasks": tasks},
     }
     create(project, files)
+    (project / "lobby/media/empty").mkdir()
     write(project)
     shutil.copy(
         Path(__file__).parents[3] / "plugins/preflight-plugin-signage_sync", project / "plugins"
@@ -74,6 +76,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         outcome = preflight(folder, "apply", *args, "--output", "json")
         assert outcome.code == 0, outcome
         assert {p.name: p.read_text() for p in out.rglob("*") if p.is_file()} == expected
+        assert (out / "tree/empty").is_dir()
         shutil.rmtree(out)
         return outcome
 
