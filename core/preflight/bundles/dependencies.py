@@ -192,6 +192,8 @@ class Dependencies:
             if any(map(packed.exists, paths)):
                 warn(f"{name} is not bundled: if the plugin reads it, write a relative path")
             return
+        if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
+            warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
         if not gets_full_path:  # the plugin may open it by the name as written
             paths.add(_absolute(name, [self._start]))
         is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))

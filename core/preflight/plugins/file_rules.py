@@ -18,6 +18,7 @@ from typing import cast
 
 from msgspec.structs import replace
 
+from preflight.errors import PreflightError
 from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
@@ -33,6 +34,7 @@ from preflight.redaction import (
     redact_content,
     without_context,
 )
+from preflight.system import packed
 
 SCANNED_BYTES = 256 * 1024
 """How much of a file is searched for secrets."""
@@ -61,6 +63,7 @@ class FileRules:
         self._private: set[str] = set()  # at any time during the task
         self._from_builtins: set[Change] = set()  # already redacted
         self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
+        self._missing_sources: dict[int, Path] = {}  # by item
         self._warned: set[str] = set()
 
     @staticmethod
@@ -86,7 +89,17 @@ class FileRules:
         return self._lookup(ctx).with_full_paths(args, schema, lambda text: self.warn(text, ctx))
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
-        return self._lookup(ctx).find(name, lambda text: self.warn(text, ctx))
+        source = self._lookup(ctx).find(name, lambda text: self.warn(text, ctx))
+        if not packed.exists(source):
+            self._missing_sources[ctx.item_index] = source
+        return source
+
+    def with_cause(self, failure: PreflightError, index: int) -> PreflightError:
+        """Keep a missing source from waiting for just any earlier change of a dry run."""
+        source = self._missing_sources.get(index)
+        if source is not None and source.name in failure.message:
+            failure.depends_on = (str(source),)
+        return failure
 
     def _lookup(self, ctx: TaskContext) -> SourceLookup:
         return SourceLookup([ctx.folder, *ctx.more_folders], self._working_dir)
@@ -230,6 +243,8 @@ async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenera
     def pass_on(count: int, public: Collection[str]) -> None:
         for _ in range(count):
             result = waiting.popleft()
+            if result.failure is not None:
+                result = replace(result, failure=rules.with_cause(result.failure, result.index))
             if _changes_of(result):
                 check = result.check or CheckResult(
                     needs_change=result.needs_change, message=result.message, changes=result.changes

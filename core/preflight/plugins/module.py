@@ -50,7 +50,7 @@ class PluginModule:
         response = self._decode(raw, CheckResponse, "check")
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
-            raise failure_of(response)
+            raise FileRules.of(ctx).with_cause(failure_of(response), ctx.item_index)
         if response.needs_change is None:
             raise self._protocol_error(raw, "check", "needs_change (true or false) is missing")
         check = CheckResult(

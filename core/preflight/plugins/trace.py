@@ -42,7 +42,8 @@ _STREAMED_MEMBERS = frozenset({"line", "data", "plain data"})
 _BASE64 = frozenset({"data", "stdout_b64", "stderr_b64"})
 # Members in which a number may be a secret. Elsewhere, numbers belong to the protocol.
 _FREE_FORM = frozenset({"data", "args", "common", "config"})
-_NOT_KEPT = _BASE64 | {"stdout", "stderr", "line", "before", "after", "config"}
+_ONLY_IN_TRACE_FILE = _BASE64 | {"stdout", "stderr", "before", "after"}
+_NOT_KEPT = _ONLY_IN_TRACE_FILE | {"line", "config"}
 _FRAMES_AFTER_CLEAN_EXIT = 4
 
 
@@ -214,13 +215,13 @@ class Tap:
 
 
 def _without_files(value: object, name: str = "") -> object:
-    """Replace the content of files and diffs, which the task's own diff may hide."""
+    """Replace files, diffs and commands' output, whose content the task's own diff may hide."""
     if isinstance(value, list):
         return [_without_files(item) for item in cast("list[object]", value)]
     if isinstance(value, dict):
         pairs = cast("dict[str, object]", value).items()
         return {key: _without_files(item, key) for key, item in pairs}
-    return "(not kept)" if value and name in ("data", "before", "after") else value
+    return "(not kept)" if value and name in _ONLY_IN_TRACE_FILE else value
 
 
 def _without_content(value: object, name: str = "") -> object:

@@ -147,7 +147,8 @@ def test_number_that_reaches_json_as_text_is_warned_of(tmp_path):
 def test_private_content_stays_out_of_a_traced_run(tmp_path):
     create(tmp_path, {"preflight.yml": {}, "db": "Vendor-5521", "alias": "Vendor-5521"})
     (tmp_path / "db").chmod(0o600)
-    private = f"Change('{tmp_path}/db:pin', handle.get_file('{tmp_path}/alias'), 'x')"
+    read = f"handle.run_command('cat {tmp_path}/db').stdout"
+    private = f"Change('{tmp_path}/db:pin', handle.get_file('{tmp_path}/alias'), {read})"
     write(tmp_path, probe(f"CheckResult(True, changes=[{private}, Change('input', b'a', b'b')])"))
     outcome = run(tmp_path, "check", "--trace-wire", "trace")
     assert events(outcome, "task_finished")[0]["changes"][1]["before"] == "a"
@@ -185,3 +186,13 @@ def test_background_edits_of_one_file_take_turns(tmp_path):
     create(tmp_path, {**files, "plugins/preflight-plugin-swap": EDITOR})
     assert run(tmp_path).code == 0
     assert (tmp_path / "f").read_text() == "new\nold\n"
+
+
+@pytest.mark.parametrize("loop", [{}, {"for_each": [1, 2]}], ids=["single", "batch"])
+def test_mistyped_source_is_noticed_before_the_apply(tmp_path, loop):
+    create(tmp_path, {"preflight.yml": {}})
+    task = probe(f"CheckResult(bool(handle.compare('{tmp_path}/out', args['src'])))", **loop)
+    task["params"]["src"] = "medai"
+    write(tmp_path, probe(f"CheckResult(True, changes=[Change('{tmp_path}/x', 'a', 'b')])"), task)
+    assert events(run(tmp_path, "check"), "task_finished")[1]["status"] == "failed"
+    assert "src medai was not found" in preflight(tmp_path, "stage", "site.yml").err
