@@ -17,6 +17,7 @@ from preflight.events.masking import truncate
 from preflight.project.parsing.regexes import compile_regex
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import SAFEGUARDS, is_lone_template
+from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
 
 if TYPE_CHECKING:
@@ -193,7 +194,8 @@ def _explain(error: ValidationError, *, templates: bool) -> list[str]:
     """
     path = list(error.absolute_path)
     instance = cast("object", error.instance)
-    if templates and is_lone_template(instance):
+    is_secret = isinstance(instance, str) and instance.startswith(REFERENCE)
+    if templates and (is_secret or is_lone_template(instance)):
         return []
     schema = cast("Mapping[str, object]", error.schema)
     is_name = error.validator == "additionalProperties" and "patternProperties" not in schema

@@ -57,6 +57,8 @@ def test_reports_only_the_injected_fault(fault: str, tmp_path: Path) -> None:
     assert ids_with(verdicts, "failed") == [FAULTS[fault]]
     failure = verdicts[FAULTS[fault]]
     assert failure.seen
+    if fault == "ignores a cancel at a later operation":
+        assert '"cleanup": true' in failure.seen
     needs_no_frames = FAULTS[fault] in ("V2-HS-02", "V2-HS-03", "V2-HS-04", "V2-SC-01")
     assert failure.frames or needs_no_frames or FAULTS[fault] == "V2-SC-02"
 

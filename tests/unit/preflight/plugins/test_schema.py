@@ -162,3 +162,9 @@ def test_values_are_converted_only_where_the_schema_needs_it(rule, given, sent) 
 )
 def test_near_miss_has_a_remedy(kind, value, remedy) -> None:
     assert remedy in Schema({"properties": {"p": {"type": kind}}}).violations({"p": value})[0]
+
+
+def test_secret_is_validated_only_once_it_is_resolved() -> None:
+    schema = Schema({"properties": {"pin": {"type": "integer"}}})
+    assert not schema.violations({"pin": "secret:pin"}, templates=True)
+    assert schema.violations({"pin": "secret:pin"})

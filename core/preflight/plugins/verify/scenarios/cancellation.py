@@ -114,6 +114,8 @@ def _require_response(outcome: CancelOutcome) -> None:
         message = f"no response within {GRACE_S:g} s after a cancel at {outcome.op}"
         if outcome.cleaned_up:
             message += ": its clean-up takes too long"
+        elif not outcome.abandoned:
+            message += ': cancel that operation, or give it "cleanup": true if it is clean-up'
         raise ConformanceError(message, outcome.frames)
 
 
