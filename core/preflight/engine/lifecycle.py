@@ -150,6 +150,8 @@ class Engine:
             self._warnings += untested_handlers(self._plans)
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
+        elif self._rollout_of_apply is None:
+            self._warnings += prepared.dropped_waves()
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():

@@ -61,6 +61,7 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
+from preflight.system.listing import first_few
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.tasks import invalid_params
@@ -171,6 +172,14 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             plan.host.name for plan in self.plans
         }
         return self._to_resume([*others])
+
+    def dropped_waves(self) -> list[str]:
+        """Warn that an apply without waves would follow a rollout that stopped."""
+        if self.request.bundle or self.request.health != "auto" or len(self.plans) < 2:
+            return []
+        names = first_few(sorted(self._to_resume([plan.host.name for plan in self.plans])), 3)
+        advice = "without --waves and --soak, an apply changes all targets at once"
+        return [f"the last rollout stopped at {names}: {advice}"] if names else []
 
     def _to_resume(self, targets: list[str]) -> set[str]:
         files = {task.file for task in self.playbook.main_tasks}

@@ -108,6 +108,7 @@ class Runner:
                 self._barriers,
                 context,
                 concurrency,
+                is_retry=bool(options.retry_of),
                 may_forget_handlers=options.may_forget_handlers,
             )
 

@@ -125,7 +125,7 @@ def test_the_closing_lines_name_an_unhealthy_target(site):
     site.write("a.dead", "")
     *_, failure, summary = site.apply("-e", "style=new", code=1).split("\n\n")
     assert failure.startswith("! Unhealthy: a\n    Browser: ")
-    assert failure.endswith("already failed before this run's changes on a")
+    assert failure.endswith("already failed at the start on a")
     assert "2 ok, 1 failed" in summary
 
 
@@ -174,6 +174,7 @@ def test_a_halted_review_advises_a_new_review_which_begins_with_the_broken_targe
     site.configure(style="bad")
     site.run("check", "site.yml", "--save", "r.json")
     output = site.run("apply", "--reviewed", "r.json", code=1)
+    assert "add -t '!a' to a new check --save" in output
     assert "Next, after a fix: preflight check site.yml --save r.json" in output
     site.configure(style="bad2")
     site.run("retry", code=3)

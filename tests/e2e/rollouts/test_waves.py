@@ -84,9 +84,11 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     site.write("page", "new\n")
     output = site.run("retry", "--soak", "0", *flags, code=3)
     assert "source files have changed" in output
-    assert "wave 1 starts: b\n" in output
     assert "preflight retry" not in output
-    assert values(site) == ["old", "new", "new"]
+    assert values(site) == ["old", "-", "-"]
+    site.write("page", "old\n")
+    site.run("retry", *flags)
+    assert values(site) == ["old"] * 3
 
 
 @pytest.mark.slow
@@ -109,6 +111,7 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
     output = site.run("retry", "-e", "value=2")
     assert "3 ok" in output
     assert "2 machines changed, 1 left as before" in output
+    assert "If the earlier waves need the fix too: preflight apply" in output
     assert values(site) == ["1", "2", "2"]
     assert "nothing is left to retry" in site.run("retry")
 
@@ -176,7 +179,7 @@ def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
 def test_a_task_that_the_canary_skips_goes_to_one_target_first(site, flags):
     later = {**WRITE, "when": "target.name != 'a'", "barrier": True}
     site.playbook(sh("touch {{ target.name }}"), later, health=[LOOK], vars={"value": "bad"})
-    assert "goes to one first" in site.apply("--waves", "1,rest", *flags, code=1)
+    assert "goes to one target first" in site.apply("--waves", "1,rest", *flags, code=1)
     assert values(site).count("bad") == 1
 
 
@@ -337,3 +340,12 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     site.playbook({"module": "feed", "params": params}, health=[LOOK])
     site.apply("--waves", "1,rest", "--processes", "2", code=1)
     assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]
+
+
+@pytest.mark.slow
+def test_warns_of_dropping_the_waves_after_a_halt(site):
+    site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
+    site.apply("--waves", "1", code=1)
+    assert "stopped at a: without --waves" in site.run("check", "site.yml")
+    assert "stopped at a: without --waves" in site.apply("-e", "value=good")
+    assert "stopped at" not in site.run("check", "site.yml")

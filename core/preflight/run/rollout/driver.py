@@ -28,7 +28,7 @@ from preflight.events import (
 from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
-from preflight.run.rollout.judging import Judge, describe, describe_suspects
+from preflight.run.rollout.judging import Judge, describe
 from preflight.run.rollout.members import (
     IN_ROUND,
     ON_TRIAL,
@@ -65,8 +65,10 @@ class Rollout:
         context: RunContext,
         concurrency: int,
         *,
+        is_retry: bool,
         may_forget_handlers: bool,
     ) -> None:
+        self._is_retry = is_retry
         self._may_forget_handlers = may_forget_handlers
         self._plan = plan
         self._runs = runs
@@ -74,13 +76,15 @@ class Rollout:
         self._emit, self._control = context.emit, context.control
         self._members = Members(plan)
         self._proof = Proof(self._members, is_required=not is_all_at_once(plan))
-        self._judge = Judge(self._members, self._emit_judgement)
+        self._judge = Judge(
+            self._members, self._emit_judgement, is_reviewed=context.review is not None
+        )
         self._group = asyncio.TaskGroup()
         self._watcher = Watcher(runs, self._group, concurrency, self._checked)
         self._turns: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
         self._updated = asyncio.Event()
         self._sources: Sources = {}  # as each was first used
-        self._unreachable: list[str] = []
+        self._ended: defaultdict[str, set[str]] = defaultdict(set)  # names, by status
         self._wave = 0
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
@@ -108,6 +112,11 @@ class Rollout:
         members = self._members
         if not await self._until(lambda: not members.count(State.CHECKING)):
             return
+        refused = sorted(name for name in self._ended["refused"] if members[name].is_resumed)
+        if refused and self._is_retry:  # rule 5: an apply can begin there
+            names = first_few(refused, _MAX_NAMES)
+            self._halt(f"a retry cannot begin with {names}", needs_apply=True)
+            return
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
@@ -116,7 +125,7 @@ class Rollout:
             if ready := not_at_risk(queue, suspects):
                 await self._run_wave(former.next_wave(ready))
             else:
-                self._halt(describe_suspects(suspects, chain(*needs.values())))
+                self._halt(self._judge.describe_suspects(suspects, chain(*needs.values())))
         if not self._is_over and not self._is_health_current:
             await self._watcher.check_all(members.having(*WATCHED))
 
@@ -145,9 +154,7 @@ class Rollout:
             self._turns[member.name].set()
         self._emit_wave(wave, "running", called)
         if len(called) < len(waiting):
-            summary = (
-                f"{len(waiting) - len(called)} of this wave wait: each change goes to one first"
-            )
+            summary = "a part of this wave waits, since each change goes to one target first"
             self._emit(Diagnostic(level="info", summary=summary))
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
@@ -241,7 +248,7 @@ class Rollout:
         self._proof.note(member, [change])
         is_at_risk = not member.is_unwell and self._proof.is_unforeseen(member, change)
         if is_at_risk and (suspects := self._proof.suspects({member: [change]})):
-            self._halt(describe_suspects(suspects, [change]))
+            self._halt(self._judge.describe_suspects(suspects, [change]))
             return "stop"
         if not self._proof.claim(member, change):
             summary = f"{target} waits before {change.name!r}, which another target tries first"
@@ -271,8 +278,7 @@ class Rollout:
         try:
             status = await run_target(name)
         finally:
-            if status == "unreachable":
-                self._unreachable.append(name)
+            self._ended[status].add(name)
             member.health = run.health.get("after", member.health)
             self._judge.finished(member, status, run.counts)
             self._is_health_current = False
@@ -333,7 +339,7 @@ class Rollout:
         members = self._members
         waves = WaveFormer(self._plan, members.count(*WAITING)).all_waves(self._queue())
         in_order = [each.name for each in members if each.findings.is_up_to_date]
-        gone = set(self._unreachable)
+        gone = self._ended["unreachable"]
         offline = [m.name for m in members if m.name in gone or m.state is State.OFFLINE]
         self._emit(RolloutPlanned(waves=waves, in_order=in_order, offline=offline))
         if waves and waves[0].kind == "resumed":

@@ -30,9 +30,12 @@ _JUDGEMENTS: dict[State, Judgement] = {
 class Judge:
     """Moves targets by their results and their health, and ``announce``s each judgement."""
 
-    def __init__(self, members: Members, announce: Callable[[Member, Judgement], None]) -> None:
+    def __init__(
+        self, members: Members, announce: Callable[[Member, Judgement], None], *, is_reviewed: bool
+    ) -> None:
         self._members = members
         self._announce = announce
+        self._next_run = "a new check --save" if is_reviewed else "the same apply"
         self._accepted: set[Member] = set()  # the operator has vouched for their unknown health
 
     def rule(self, member: Member, state: State, reason: str = "") -> None:
@@ -85,11 +88,24 @@ class Judge:
         failed = self._members.having(State.FAILED)
         if broken := [each for each in failed if each.is_unwell and proof.was_first(each)]:
             note = "; it was the first to try a change" if max_failed else ""
-            return describe(broken) + note + _way_around(broken)
+            return describe(broken) + note + self._way_around(broken)
         if len(failed) > max_failed and self._members.count(*WAITING, State.CALLED):
             excess = f"more than {max_failed} failed: " if max_failed else ""
-            return excess + describe(failed) + _way_around(failed)
+            return excess + describe(failed) + self._way_around(failed)
         return ""
+
+    def describe_suspects(
+        self, suspects: Mapping[str, set[Member]], changes: Iterable[TaskChange]
+    ) -> str:
+        change = next(each for each in changes if each.task in suspects)
+        holders = suspects[change.task]
+        names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
+        reason = f"only unhealthy targets have the change {change.name!r}: {names}"
+        return reason + self._way_around(holders)
+
+    def _way_around(self, members: Collection[Member]) -> str:
+        others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
+        return f"; if the change is not the cause, add -t {others} to {self._next_run}"
 
     def _raises_doubt(self, member: Member, health: HealthChecked) -> bool:
         if member in self._accepted or member.state is State.IN_DOUBT:
@@ -109,15 +125,3 @@ def describe(members: Sequence[Member]) -> str:
     listed = [f"{member.name} {member.reason}" for member in members]
     more = f"; and {len(listed) - _MAX_LISTED} more" if len(listed) > _MAX_LISTED else ""
     return "; ".join(listed[:_MAX_LISTED]) + more
-
-
-def describe_suspects(suspects: Mapping[str, set[Member]], changes: Iterable[TaskChange]) -> str:
-    change = next(each for each in changes if each.task in suspects)
-    holders = suspects[change.task]
-    names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
-    return f"only unhealthy targets have the change {change.name!r}: {names}{_way_around(holders)}"
-
-
-def _way_around(members: Collection[Member]) -> str:
-    others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
-    return f"; if the change is not the cause, add -t {others} to the same apply"

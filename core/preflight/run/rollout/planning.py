@@ -119,7 +119,7 @@ def untested_handlers(plans: Sequence[TargetPlan]) -> list[str]:
 def going_on_without(resumed: Collection[str]) -> str:
     return (
         f"going on without {first_few(sorted(resumed), _MAX_NAMES)}, where a rollout stopped: "
-        "if its change is still bad, another target will break"
+        "if that change is still bad, the next target to get it will break"
     )
 
 

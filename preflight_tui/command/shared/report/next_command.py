@@ -91,6 +91,9 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
             label if is_unseen else "Next", "check", *_flag("--save", review_file or "review.json")
         )
     if end.exit_code == 0:
+        retry = invocation.request.retry if invocation else None
+        if retry and retry.passed and retry.unproven and not review:
+            return again("If the earlier waves need the fix too", "apply")
         return None
     if results.waves.status.needs_apply or (results.waves.plan and results.problems.needs_apply):
         if review:

@@ -43,7 +43,7 @@ def report_lines(
         trouble += problem_lines(problem, layout, shows_output=shows_output)
         trouble += _left_out(problem, results, layout)
     if names := results.waves.still_unhealthy:
-        heading = [("! A health check already failed before this run's changes on", "warning")]
+        heading = [("! A health check already failed at the start on", "warning")]
         trouble += layout.heading(heading, names, _MAX_NAMES)
     trouble += _halt(results, layout)
 
