@@ -94,6 +94,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
         step("y", ["preflight    site"])  # the header, beside the dialog
         terminal.lacks("esc close")
         step("Escape", ["esc home"], "Targets (1)", "1 marked", "cancelled")
+        terminal.sees("Slow task was cancelled")  # until the state is known, the keys still move
         assert LEAVE_ALTERNATE_SCREEN not in output.read_bytes()
         step("q", ["q quit"], "exit code 130")
         wait_until(lambda: LEAVE_ALTERNATE_SCREEN in output.read_bytes())
