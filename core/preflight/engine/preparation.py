@@ -19,6 +19,7 @@ import logging
 import os
 import re
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from functools import cached_property, partial
 from pathlib import Path
 from typing import TypeVar
@@ -48,10 +49,11 @@ from preflight.project.parsing.source import pause_collector
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.targets import PlaybookTargets
+from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
-from preflight.records.run_folders import list_runs
-from preflight.request import Request
+from preflight.records.run_folders import list_runs, runs_folder
+from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
 from preflight.run.rollout.planning import is_all_at_once, plan_waves
@@ -180,6 +182,16 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         names = first_few(sorted(self._to_resume([plan.host.name for plan in self.plans])), 3)
         advice = "without --waves and --soak, an apply changes all targets at once"
         return [f"the last rollout stopped at {names}: {advice}"] if names else []
+
+    def stopped_rollout_flags(self) -> RolloutOptions:
+        """Return the flags of a rollout that stopped, which the next apply should keep."""
+        if self.dropped_waves():
+            for past in past_applies(self.project.folder, self.playbook.path):
+                if past.started.rollout is not None:
+                    folder = runs_folder(self.project.folder) / past.started.run_id
+                    with suppress(ConfigError):  # its request is gone
+                        return load_request(folder).rollout
+        return RolloutOptions()
 
     def _to_resume(self, targets: list[str]) -> set[str]:
         files = {task.file for task in self.playbook.main_tasks}

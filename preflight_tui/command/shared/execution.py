@@ -11,6 +11,8 @@ from argparse import Namespace
 from collections.abc import Callable
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from preflight.engine import Engine
 from preflight.engine.preparation import Prepared
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
@@ -110,7 +112,10 @@ async def _run(
     with contextlib.ExitStack() as signal_handlers:
         async with Engine(prepared, owns_process=True) as engine:
             review_file = getattr(args, "save", None) or getattr(args, "reviewed", None)
-            invocation = Invocation(prepared.request, cwd, engine.bus.mask, review_file)
+            advised = prepared.request
+            if advised.dry_run:
+                advised = replace(advised, rollout=prepared.stopped_rollout_flags())
+            invocation = Invocation(advised, cwd, engine.bus.mask, review_file)
             sink = sink_for(args, writer.text(sys.stdout.encoding), invocation=invocation)
             overrides = () if args.output == "json" else prepared.request.overrides
             printer = _EventPrinter(hiding_plain_secrets(sink, overrides), writer)

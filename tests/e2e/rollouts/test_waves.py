@@ -347,5 +347,7 @@ def test_warns_of_dropping_the_waves_after_a_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.apply("--waves", "1", code=1)
     assert "stopped at a: without --waves" in site.run("check", "site.yml")
+    assert "apply site.yml --waves 1\n" in site.run("check", "site.yml")
+    assert "--reviewed r.json --waves 1\n" in site.run("check", "site.yml", "--save", "r.json")
     assert "stopped at a: without --waves" in site.apply("-e", "value=good")
     assert "stopped at" not in site.run("check", "site.yml")

@@ -72,8 +72,9 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         return again(label, "health") if end.exit_code else None
     if results.is_check:
         if is_complete and not needs_fix and results.change_count():
-            if review_file:
-                return Step("Next", typed(["apply", *_flag("--reviewed", review_file)]))
+            if invocation and review_file:
+                flags = [*_flag("--reviewed", review_file), *_rollout_flags(invocation.request)]
+                return Step("Next", typed(["apply", *flags]))
             return again("Next", "apply")
         save = _flag("--save", review_file)
         return again(label, "check", *save) if kinds or not is_complete else None
