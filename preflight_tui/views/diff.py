@@ -44,6 +44,12 @@ def diff_lines(changes: Sequence[Change]) -> list[Parts]:
     return lines
 
 
+def edited_lines(change: Change) -> list[str]:
+    """Return the removed and added lines with their signs, without context or positions."""
+    before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+    return [line for line in unified_diff(before, after, n=0) if not line.startswith("@")][2:]
+
+
 def not_named_in(message: str, changes: Sequence[Change]) -> Sequence[Change]:
     """Return the changes to list below a result: none if its message names the only one."""
     words = re.sub(r"[:,;]? ", " ", f" {message} ")

@@ -31,6 +31,7 @@ from preflight.events import (
 )
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
+from preflight_tui.views.diff import edited_lines
 from preflight_tui.views.outlook import deleted_paths, is_waiting
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
@@ -65,6 +66,8 @@ class Difference(msgspec.Struct, kw_only=True):
     """The task's name without those of its actions."""
     sign: str = "~"
     """``+`` if it only adds, and ``-`` if it only removes."""
+    edit: bytes = b""
+    """Equal for variants that make the same edit to files whose other lines differ."""
     deletions: int = 0
     first_deletions: Sequence[str] = ()
     summary: str = ""
@@ -319,6 +322,8 @@ class Differences:
         group = self._groups.get(key)
         if group is None:
             deleted = deleted_paths(changes, outlook)
+            edits = [(c.path, edited_lines(c)) if c.before and c.after else c for c in changes]
+            edit = msgspec.json.encode((edits or message, outlook, errors, labels))
             group = self._groups[key] = Difference(
                 task=event.task,
                 name=self._qualified_name(event.task, event.name),
@@ -326,6 +331,7 @@ class Differences:
                 module=event.module,
                 index=event.index,
                 changes=changes,
+                edit=sha256(edit).digest(),
                 message=message,
                 errors=errors,
                 targets={},

@@ -114,11 +114,14 @@ class ChangeText:
 
     def _in_short(self, task: UserTask) -> list[Parts]:
         lines: list[Parts] = []
-        for shown, *others in task.steps:
+        for variants in task.steps:
+            shown = variants[0]
+            alike = [group for group in variants if group.edit == shown.edit]
+            others = [group for group in variants if group.edit != shown.edit]
             step = self._step(task, shown)
             if not task.is_action:
                 step = self._layout.cut(step, self._limits.lines)
-            names = sorted(shown.targets)
+            names = sorted(name for group in alike for name in group.targets)
             if not step:
                 continue
             if others:

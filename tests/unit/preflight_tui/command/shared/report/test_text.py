@@ -111,6 +111,17 @@ def test_the_commonest_diff_is_shown_and_deletions_in_the_others_are_counted():
     ]
 
 
+@pytest.mark.parametrize(("last", "note"), [(2, ""), (3, "  (on a, b; 1 other differs)")])
+def test_the_same_edit_of_files_with_different_content_is_one_diff(last, note):
+    def edited(name, volume):
+        before, after = (f"name={name}\nvolume={value}\n" for value in (1, volume))
+        changes = [Change(path="/ini", before=before, after=after)]
+        return TaskFinished(target=name, task="t", status="changed", changes=changes)
+
+    results = collect(list("abc"), [edited("a", 2), edited("b", 2), edited("c", last)])
+    assert report(results)[1:4] == [f"    /ini  changed{note}", "    -volume=1", "    +volume=2"]
+
+
 def test_a_built_in_action_is_one_task_with_its_steps_on_request():
     action = PlannedAction(key="web", name="Browser", uses="preflight/linux-browser")
     events = [TargetStarted(target="a", transport="local", actions=[action])]
