@@ -291,6 +291,8 @@ class Engine:
             },
             targets=self._targets,
         )
+        rollout = self._rollout or self._rollout_of_apply
+        resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
         recorder = StateRecorder(
             paths,
             prepared.playbook_name,
@@ -303,6 +305,7 @@ class Engine:
             read_only=read_only or bool(key_problem),
             key_problem=key_problem,
             review=prepared.request.review,
+            halted_on={name for w in resumed for name in w.targets if name not in w.passed},
             others=prepared.other_playbooks(Digests(key)),
             definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )

@@ -155,6 +155,19 @@ def test_only_a_fresh_checkout_warns_that_a_restart_may_be_due(site):
     assert "keep .preflight/" in site.apply()
 
 
+def test_a_corrected_restart_runs_again_only_after_a_halt(site):
+    def configure(script):
+        site.configure({"name": "Restart", **sh(script), "on_change": ["Show"]}, style="new")
+
+    configure("touch {{ screen }}.dead")
+    site.apply(code=1)
+    configure("rm -f {{ screen }}.dead; printf {{ screen }} >>log")
+    site.run("retry")
+    configure("printf again >>log")
+    site.apply()
+    assert site.read("log") == "abc"
+
+
 def test_a_retry_brings_the_fix_to_a_broken_target_whose_last_task_failed(site):
     site.configure({**sh("! grep -q bad {{ screen }}"), "read_only": True}, style="bad")
     site.apply("--run-id", "bad", code=1)

@@ -59,7 +59,9 @@ class ComparingReview(RecordingReview):
         if expected is None or not self._binds.consequences:
             return
         has_work = self._forecast.changing or findings.has_failed
-        if expected.showed_change and findings.checked and not has_work:
+        # Whoever made an earlier change may also have needed an "only if needed" task.
+        if (expected.showed_change or self._target.was_begun) and findings.checked and not has_work:
+            self._target.was_begun = True
             await self._report_done(expected)
         if expected.waits or expected.unchecked or findings.has_failed or self._bound is None:
             links = self._pending.links if self._binds.indirect_names else {}

@@ -43,6 +43,7 @@ class TargetReview(msgspec.Struct):
     finished: list[Effects] = []
     """What the tasks that a retry leaves out have changed."""
     pending: PendingChanges = msgspec.field(default_factory=PendingChanges)
+    was_begun: bool = False  # an approved change is already made
     rehearsed: dict[str, Rehearsed] = {}
     waiting: dict[str, tuple[Findings, Become | None]] = {}
     """The tasks that wait for others, and have not finished yet."""

@@ -28,7 +28,7 @@ import asyncio
 import secrets
 import time
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 
 from preflight.errors import ConfigError, Reason
 from preflight.events import (
@@ -75,6 +75,7 @@ class StateRecorder:
     ``key_problem`` is set if it is read-only only because the project's key is unavailable.
     ``guard_paths`` holds those of the tasks that have one, as written, by key. With
     ``definitions``, the run warns about the removed tasks that it forgets (``removed_tasks.py``).
+    On the targets that a rollout has ``halted_on``, a handler that was edited since is due again.
     """
 
     name = "the state"
@@ -93,6 +94,7 @@ class StateRecorder:
         read_only: bool,
         key_problem: str = "",
         review: Review | None = None,
+        halted_on: Collection[str] = (),
         others: OtherPlaybooks | None = None,
         definitions: Definitions | None = None,
     ) -> None:
@@ -117,6 +119,8 @@ class StateRecorder:
         self._is_active = is_active
         self._emit = emit
         self._review = review
+        self._halted_on = halted_on
+        self._definitions = definitions
         self._read_only = read_only
         self._key_problem = key_problem
         self._progress: defaultdict[str, TargetProgress] = defaultdict(TargetProgress)
@@ -212,6 +216,13 @@ class StateRecorder:
                 self._warn(
                     target, progress, self._write(target, progress, handler_to_adopt=handler)
                 )
+        elif target in self._halted_on and self._was_edited(state.tasks.get(handler)):
+            progress.due.add(handler)
+            progress.adopted.setdefault(
+                handler, {key: [] for key in self._tasks[handler].on_change}
+            )
+            progress.triggers.update((handler, cause) for cause in progress.adopted[handler])
+            progress.maybe_changed.update(progress.adopted[handler])
         elif self._review and handler not in progress.adopted and handler not in progress.due_items:
             task = self._tasks[handler]
             if causes := approved_causes(self._review, task, state, progress.found_done):
@@ -219,6 +230,12 @@ class StateRecorder:
                 progress.adopted[handler] = causes
                 progress.approved_triggers.update((handler, cause) for cause in causes)
         return progress.adopted.get(handler, {}) if handler in progress.due else None
+
+    def _was_edited(self, last: TaskState | None) -> bool:
+        """Return whether the task, as it last ran, is no longer in the playbook."""
+        if last is None or last.basis is None or self._definitions is None:
+            return False
+        return last.basis.task not in self._definitions().values()
 
     def _own_approved_triggers(self, target: str) -> None:
         """Once a target's tasks have begun, keep the review's triggers like any others."""

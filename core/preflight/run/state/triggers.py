@@ -97,10 +97,23 @@ def approved_causes(
     if approval is None or (last and last.at > review.checked_at):
         return {}
     if any(review.was_seen(state.target, cause) for cause in handler.on_change):
-        return {cause: found_done[cause] for cause in handler.on_change if cause in found_done}
+        return {
+            cause: found_done[cause]
+            for cause in handler.on_change
+            if cause in found_done and not _was_not_needed(review, cause, state)
+        }
     fingerprint = Fingerprint.parse(approval)
     was_due = fingerprint is not None and fingerprint.changing
     return {cause: [] for cause in handler.on_change if was_due}
+
+
+def _was_not_needed(review: Review, cause: str, state: PlaybookState) -> bool:
+    """Return whether this checkout has since found an "only if needed" task with nothing to do."""
+    shown = Fingerprint.parse(review.approval(state.target, cause) or "")
+    last = state.tasks.get(cause)
+    if shown is None or shown.showed_change or last is None:
+        return False
+    return last.status == "ok" and last.at > review.checked_at
 
 
 def abandoned_triggers(

@@ -92,3 +92,18 @@ async def test_rollout_does_not_take_the_target_for_up_to_date(site):
     review = (await site.check()).approve()
     site.write("page", "new")
     assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+
+
+@pytest.mark.parametrize("is_needed", [True, False])
+async def test_cause_that_was_approved_only_if_needed(site, is_needed):
+    site.write("page", "new")
+    install = run("touch made; echo old >page" if is_needed else "touch made")
+    install["shell"]["creates"] = "{{ root }}/made"
+    site.playbook({"install": install, **PLAIN})
+    review = (await site.check()).approve()
+    if is_needed:
+        await fail_to_restart(site, review=review)
+        forget(site)
+    for _ in range(2):
+        assert (await site.run(review=review)).code == 0
+        assert site.read("log") == ("b" if is_needed else None)
