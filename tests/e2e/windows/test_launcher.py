@@ -97,7 +97,7 @@ class Exhibit(WineApp):
 def app(tmp_path_factory):
     prefix = tmp_path_factory.mktemp("launcher") / "prefix"
     with x_server(":94", "640x480"), wine_prefix(prefix, DISPLAY=":94") as wine:
-        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1)
+        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1, Answer=3)
         write_tree(app.dest, {"window.py": WINDOW})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
@@ -174,11 +174,12 @@ def test_log_has_the_last_lines_of_a_program_that_buffers(app):
     assert "from C" in app.log()
 
 
-def test_message_box_over_a_window_at_the_start_is_an_error(app):
+def test_message_box_that_stays_over_a_window_is_an_error(app):
     window = "user32.CreateWindowExW(0, 'STATIC', '', 0x10CF0000, 0, 0, 200, 200, 0, 0, 0, 0)"
     box = "user32.MessageBoxW(None, 'no COM3', 'Error', 0x10)"
     program = f"import ctypes; user32 = ctypes.windll.user32; {window}; {box}"
     app.start(app.wine.python_exe, "-c", program)
+    app.wait_status(phase="message-box")
     app.wait_for("it shows a message box: Error: no COM3")
     app.wait_status(phase="error-box", detail="Error: no COM3")
 
@@ -201,6 +202,29 @@ def test_splash_closed_helper_and_dialog_are_no_faults(app):
     app.wait_for("ended with exit code 0", 2)
     assert re.search(r"show  healthy  \d+ \w+ +0 ", app.control("status"))
     assert app.log().count("starting") == 1
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "phase"), [("child", "main", "windowless"), ("main", "child", "running")]
+)
+def test_clean_exit_hands_over_only_to_a_later_window(app, first, second, phase):
+    program = b"""
+import os, subprocess, sys, time
+if sys.argv[1] == "main":
+    subprocess.Popen([sys.executable, "pair.py", "child", "150"])
+while not os.path.exists(sys.argv[1] + ".go"):
+    time.sleep(0.05)
+os.remove(sys.argv[1] + ".go")
+"""
+    write_tree(app.dest, {"pair.py": program + WINDOW})
+    app.start(app.wine.python_exe, "pair.py", "main", "300")
+    for count, name in enumerate([first, second], 1):
+        (app.dest / f"{name}.go").touch()
+        app.wait_for("has a window", count)
+    app.end("main", 0)
+    app.wait_for("ended with exit code 0")
+    assert ("healthy" in app.control("status").split()) == (phase == "running")
+    app.wait_status(phase=phase)
 
 
 def test_error_boxes_of_a_pyinstaller_build_are_quoted(app):

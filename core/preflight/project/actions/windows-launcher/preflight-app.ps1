@@ -31,6 +31,8 @@ $HealthySeconds = 15    # before this age, an app is starting, and even exit cod
 $StableSeconds = 60     # the crash of a shorter run doubles the delay
 $HourSeconds = 3600
 $WindowSeconds = 30     # behind a script, from the end of one window to the next
+$HandoverSeconds = 15   # for a stub or a splash screen to end, once the real program is there
+$AnswerSeconds = 15     # for a visitor to close a message box
 $FocusSeconds = 60      # for a new window to get the focus, since the desktop may still be loading
 $ServerSeconds = 30     # for a page's server, before the browser starts without it
 $ProbeSeconds = 5       # between later attempts to reach that server
@@ -186,6 +188,7 @@ namespace Preflight
         public readonly string Name;
         public readonly bool IsSystemTool;
         public long Area;  // of its largest window so far
+        public long Shown;  // when its first window was seen
         public AppProcess Parent, LastChild;
         public AppProcess LastProgram;  // its last child that is no system tool
         public bool IsInBackground;  // its parent has started another while it ran
@@ -591,7 +594,7 @@ function Write-Status {
     catch { Write-Log "cannot write the status: $_" }
 }
 
-# The phases are waiting, running, windowless and error-box.
+# The phases are waiting, running, windowless, message-box and error-box.
 function Set-Phase([string]$Phase, [string]$Detail) {
     if ($Status.phase -ne $Phase -or $Status.detail -ne $Detail) {
         $Status.phase, $Status.detail = $Phase, $Detail
@@ -847,8 +850,7 @@ function Read-TaskDialog([IntPtr]$Handle) {
     }
 }
 
-# Return an error box that came with the start, or whose program has no other kind of window. Any
-# other may be the answer to a visitor.
+# Return an error box that nobody has answered, or whose program has no other kind of window.
 function Find-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
     $working = @(foreach ($window in $Windows) {
         if ($window.IsGraphical -and -not $window.IsErrorBox()) {
@@ -857,14 +859,19 @@ function Find-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
     })
     foreach ($window in $Windows) {
         $box = $Boxes[$window.Handle]
-        if (($box.isEarly -or $window.ProcessId -notin $working) -and $window.IsErrorBox()) {
+        if ($box -and ((Get-Clock) -ge $box.deadline -or $window.ProcessId -notin $working)) {
             return $box
         }
     }
 }
 
-# Log each new error box, even one over a window that works. Keep it in a map by handle.
-function Write-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
+# Log each new error box, even one over a window that works. Keep the open ones in a map by handle.
+function Update-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
+    foreach ($handle in @($Boxes.Keys)) {
+        if (-not ($Windows | Where-Object { $_.Handle -eq $handle -and $_.IsErrorBox() })) {
+            $Boxes.Remove($handle)
+        }
+    }
     foreach ($window in $Windows) {
         if (-not $Boxes.ContainsKey($window.Handle) -and $window.IsErrorBox()) {
             $text = $window.ReadMessage()
@@ -873,7 +880,7 @@ function Write-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
             }
             Write-Log "it shows a message box: $text"
             $text = ($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...'
-            $Boxes[$window.Handle] = @{ text = $text; isEarly = (Get-Clock) - $Status.started -lt $StableSeconds }
+            $Boxes[$window.Handle] = @{ text = $text; deadline = (Get-Clock) + $AnswerSeconds }
         }
     }
 }
@@ -929,21 +936,40 @@ function Remove-EndedProcess([hashtable]$Living) {
 
 # Note the largest window of each process, and return those that show their first.
 function Update-WindowArea([hashtable]$Living, [object[]]$Windows) {
+    $now = [DateTime]::UtcNow.ToFileTimeUtc()
     foreach ($window in $Windows) {
         $owner = $Living[$window.ProcessId]
         if ($window.IsGraphical -and $window.Area -gt $owner.Area) {
-            if (-not $owner.Area) { $owner }
+            if (-not $owner.Area) {
+                $owner.Shown = $now
+                $owner
+            }
             $owner.Area = $window.Area
         }
     }
+}
+
+# Return whether a process ended soon after a newer one appeared, as a stub or a splash screen does.
+# One that had a window can hand over only to a later window.
+function Test-Handover([object]$Ended, [hashtable]$Living) {
+    foreach ($other in $Living.Values) {
+        $overlap = [TimeSpan]::FromTicks($Ended.Ended - [Math]::Max($other.Created, $other.Shown))
+        if ($other.Created -ge $Ended.Created -and $other.Shown -ge $Ended.Shown -and $overlap.TotalSeconds -lt $HandoverSeconds) {
+            return $true
+        }
+    }
+    $false
 }
 
 # Return whether a process that has ended was the exhibit, judging by those that live on.
 function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
     $isClean = $Ended.ExitCode -eq 0
     $isEarly = (Get-Clock) - $Status.started -lt $StableSeconds
-    if (-not $Ended.Area -and ($Ended -ne $Command -or $isEarly -or $Ended.Name -in $Shells)) {
-        return $false  # a helper, or a stub
+    if (-not $Ended.Area -and ($Ended -ne $Command -or $Ended.Name -in $Shells)) {
+        return $false  # a helper, or a script
+    }
+    if ($isClean -and $isEarly -and (Test-Handover $Ended $Living)) {
+        return $false
     }
     if ($Living[$Ended.ParentId].Area -or $Living[$Command.Id].Area) {
         return $false  # the exhibit opened it, as a menu opens a game
@@ -956,8 +982,8 @@ function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
         if ($isNext -and $other.Area -ge $Ended.Area -and -not $Ended.HasFailed) {
             return $false  # the script has replaced it
         }
-        if ($isClean -and ($other.Area -gt $Ended.Area -or ($isNext -and $isEarly))) {
-            return $false  # a helper that was closed, or a splash screen
+        if ($isClean -and $other.Area -gt $Ended.Area) {
+            return $false  # a helper that was closed
         }
     }
     $true
@@ -1059,9 +1085,10 @@ function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
         }
         Update-Focus $focus $windows
         $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
-        Write-ErrorBox $boxes $windows
+        Update-ErrorBox $boxes $windows
         $box = Find-ErrorBox $boxes $windows
         if ($box) { Set-Phase 'error-box' $box.text }
+        elseif ($boxes.Count -and -not $run.isDown) { Set-Phase 'message-box' }
         elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
         else { Set-Phase 'windowless' }
     }
@@ -1507,12 +1534,12 @@ function Read-Status {
     }
 }
 
-# Return the app's row of "status", and under "problem" what keeps it from being healthy.
+# Return the app's row of "status", and under "problem" what keeps "health" from passing.
 function Get-Report {
     $hasLauncher = Test-Launcher
     $status = if ($hasLauncher) { Read-Status } else { $null }
     $now = Get-Clock
-    $uptime = if ($status.phase -in 'running', 'windowless', 'error-box') { $now - $status.started } else { $null }
+    $uptime = if ($status.phase -in 'running', 'windowless', 'message-box', 'error-box') { $now - $status.started } else { $null }
     $crashAge = if ($status.crashes) { $now - $status.crashed } else { $null }
     $lastCrash = "$(Format-Duration $crashAge) ago ($($status.cause))"
     $hasCrashed = $now -lt [long]$status.unhealthyUntil
@@ -1527,6 +1554,7 @@ function Get-Report {
         elseif ($hasCrashed) { 'unhealthy', "has crashed $($status.crashes) times, last $lastCrash" }
         elseif ($status.phase -eq 'windowless') { 'starting', 'has no window, and its command has ended' }
         elseif ([long]$uptime -lt $HealthySeconds) { 'starting', 'does not stay up' }
+        elseif ($status.phase -eq 'message-box') { 'healthy', 'keeps showing message boxes' }
         else { 'healthy' }
     )
     $build = (Read-File 'build').Trim()
@@ -1563,7 +1591,7 @@ function Test-Health {
     $deadline = (Get-Clock) + $PatienceSeconds
     while (-not ($obstacle = Get-Obstacle)) {
         $report, $isLate = (Get-Report), ((Get-Clock) -ge $deadline)
-        if ($report.state -eq 'healthy') {
+        if ($report.state -eq 'healthy' -and -not $report.problem) {
             return "$Name has been running for $($report.uptime_s) s"
         }
         if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) {
