@@ -263,7 +263,7 @@ def test_helper_does_not_hide_a_crash(exhibit):
 def test_build_that_dies_before_its_window_is_unhealthy_although_its_script_waits(exhibit):
     start = f"#!/bin/sh\nsleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app & wait"
     exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
-    assert "start ends by waiting" in exhibit.deploy(state="stopped")
+    exhibit.deploy(state="stopped")
     exhibit.start_with(HEALTHY_S=0)
     wait_until((exhibit.home / ".local/state/preflight/show.window").exists, exhibit.log)
     (exhibit.home / "broken").touch()
@@ -319,6 +319,7 @@ def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as copy:
         copy.stdout.readline()
         output = exhibit.deploy(keep=keep)
+        assert copy.poll() is None  # it is not the app
     assert f"cat (process {copy.pid}) also runs from /srv/it's a show" in output
     assert [name for name in own if name in output] == ["db.txt"]
     assert read_tree(exhibit.dest) == build | own
@@ -628,7 +629,7 @@ require("http").createServer((_, reply) => reply.end(version)).listen(process.ar
 def test_server_that_dies_behind_a_script_is_a_crash(exhibit):
     start = b'#!/bin/sh\nnode server.js 0 & echo "1 $!" >>~/starts\nwhile true; do sleep 1; done\n'
     exhibit.build("1", start=start, **{"server.js": SERVER})
-    assert "start has an endless loop" in exhibit.deploy(state="stopped")
+    exhibit.deploy(state="stopped")
     exhibit.start_with(HEALTHY_S=0, SERVER_S=0)
     exhibit.wait_for_log("a helper listens on port")
     exhibit.wait_for_status("healthy", 0)
@@ -637,8 +638,46 @@ def test_server_that_dies_behind_a_script_is_a_crash(exhibit):
     code, output = exhibit.control("health", "show")
     assert (code, "(its server on port" in output) == (1, True), output
 
-    (exhibit.dest / "start").write_text("#!/bin/sh\nunclutter & # while true;\nexec ./app\n")
-    assert exhibit.control("hidden-crashes", "show") == (0, "")
+
+@needs_node
+def test_loop_hides_no_crash_and_may_play_films(exhibit):
+    player = f"""{SERVER.decode()}
+    process.on("SIGUSR2", () => process.exit(0));
+    require("fs").appendFileSync("/srv/home/starts", `1 ${{process.pid}}\\n`);"""
+    exhibit.build("1", start=b"#!/bin/sh\nwhile :; do node app 0; done\n", app=player.encode())
+    exhibit.deploy(state="stopped")
+    exhibit.start_with(HEALTHY_S=0)
+    for starts, ending in (("1", signal.SIGUSR2), ("1 1", signal.SIGKILL)):
+        pid = exhibit.has_run(starts)
+        exhibit.wait_for_log(f"(process {pid}) ends")
+        exhibit.wait_for_status("healthy", 0)
+        os.kill(pid, ending)
+    exhibit.wait_for_status("unhealthy", 1)
+    assert "(exit code 137)" in exhibit.control("health", "show")[1]
+
+    exhibit.control("stop", "show")
+    (exhibit.dest / "app").write_text("a syntax error")
+    (exhibit.dest / "start").write_text("#!/bin/bash\nuntil node app; do sleep 0.1; done\n")
+    exhibit.start_with(WINDOW_S=0)
+    exhibit.wait_for_log("nothing has replaced")
+    assert "(exit code 1)" in exhibit.control("health", "show")[1]
+
+
+def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
+    write_tree(exhibit.dest, exhibit.build("1", start=b"#!/bin/sh" + APP, unsaved=b"default"))
+    (exhibit.home / "starts").touch()
+    os.chown(exhibit.home / "starts", UID, UID)
+    copy = subprocess.Popen([*ENTER, exhibit.folder, "sh", "-c", "cd /srv/it*show; exec sh start"])
+    try:
+        exhibit.has_run("1")
+        (exhibit.folder / "build/version").write_text("2")
+        output = exhibit.deploy()
+        exhibit.has_run("1 2")
+    finally:
+        copy.kill()
+        copy.wait()
+    assert "closed a copy of show" in output
+    assert "show.saved: '/unsaved'" in output
 
 
 @needs_node

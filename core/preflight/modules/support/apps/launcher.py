@@ -36,6 +36,7 @@ AppName = Annotated[
 
 _NOT_FOUND = 127
 _NO_APP = "there is no app"  # the start of both launchers' message
+_CLOSED_COPY = "closed a copy"
 _RELEASE_AFTER_FAILURE_S = 20
 
 
@@ -49,6 +50,9 @@ async def app_closed(name: str | None, ctx: TaskContext) -> AsyncGenerator[None]
         held = await _launcher("hold", name, ctx)
         if not _why_missing(name, held):
             expect(held, f"cannot close the app {name}")
+        for line in held.text.splitlines():
+            if line.startswith(_CLOSED_COPY):
+                ctx.warn(line)
         yield
     except BaseException:
         with suppress(PreflightError, TimeoutError):  # the first error is the one to report

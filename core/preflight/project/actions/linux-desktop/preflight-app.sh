@@ -26,6 +26,7 @@ STABLE_S=60       # by this age an app has opened its window; an earlier crash d
 HOUR_S=3600       # of the health rule
 WINDOW_S=30       # behind a script, from the end of one window to the next
 SERVER_S=20       # for a script's server to listen again
+RECOVERY_S=5      # at this age, a script's program has replaced one that failed
 MAX_DELAY_S=60
 HOLD_S=300
 PATIENCE_S=120    # for a launcher or an app to come up
@@ -110,7 +111,7 @@ is_reporter() {
 
 is_tool() {
   case $comm in
-    unclutter* | xdotool | xset* | xrandr | xinput | xprop | wmctrl | pactl | paplay) ;;
+    unclutter* | xdotool | xset* | xrandr | xinput | xprop | xdpyinfo | xwininfo | xhost | wmctrl | pactl | paplay) ;;
     *) is_reporter ;;
   esac
 }
@@ -130,11 +131,13 @@ is_among() { case " $2 " in *[!0-9]"$1"[!0-9]*) ;; *) return 1 ;; esac; }
 # It passes no signal on. It serves the app's files until the app ends, and then cleans up.
 is_appimage_runtime() { case $(readlink "/proc/$1/exe") in *.[Aa]pp[Ii]mage) ;; *) return 1 ;; esac; }
 
+is_filter() { case $comm in tee | cat | ts | logger | grep | sed | *awk) [ -p "/proc/$1/fd/0" ] ;; *) return 1 ;; esac; }
+
 # A program closes its own children, in the order that saves their data. A shell does not. A filter
 # such as tee ends with its input, and the app may still print while it saves.
 is_closed_by_another() {
   read_process "$1" && ! is_appimage_runtime "$1" || return 0
-  case $comm in tee | cat | ts | logger | grep | sed | *awk) [ ! -p "/proc/$1/fd/0" ] || return 0 ;; esac
+  ! is_filter "$1" || return 0
   while is_among "$parent" "$pids"; do
     { is_shell "$parent" || is_appimage_runtime "$parent"; } && read_process "$parent" || return 0
   done
@@ -148,7 +151,7 @@ ask_to_close() {
     if is_closed_by_another "$pid"; then later="$later $pid"; else ready="$ready $pid"; fi
   done
   unasked=$later
-  [ -z "$ready" ] || kill $ready 2>/dev/null
+  [ -z "$ready" ] || { kill $ready; kill -CONT $ready; } 2>/dev/null
 }
 
 # With "asked", someone else is already sending the SIGTERMs.
@@ -290,13 +293,121 @@ has_lost_server() {
   return 1
 }
 
+# --- How a script's programs end
+#
+# Only the exit code tells a crash from the end of a film, and /proc shows it only until the parent
+# collects it. So a shell that waits for the exhibit is suspended until it has something to do: a
+# child has ended, or a signal has come. $watched lists the programs for which we do so, and $shown
+# those of them with a window or a port. The others are the build's, and may yet open one.
+
+read_children() { children=; read -r children 2>/dev/null <"/proc/$1/task/$1/children"; }
+
+family() {
+  echo "$1"
+  read_children "$1"
+  for child in $children; do family "$child"; done
+}
+
+has_window_or_port() (
+  for pid in $(family "$1"); do
+    read_process "$pid" && ! is_tool || continue
+    [ -r "/proc/$pid/environ" ] && has_window "$pid" && exit
+    sockets=$(readlink "/proc/$pid"/fd/* | sed -n 's/^socket:\[\(.*\)]/\1/p')
+    [ -n "$sockets" ] && listeners | grep -qwF "$sockets" && exit
+  done
+  exit 1
+)
+
+runs_build() {
+  case $comm in
+    node* | npm* | MainThread | python* | java) [ "/proc/$1/cwd" -ef "$folder" ] ;;
+    *) [ "/proc/$1/exe" -ef "$folder/$comm" ] ;;
+  esac
+}
+
+# Set $failure if a watched program, now a zombie, has failed. SIGTERM and timeout close it on purpose.
+note_exit() {
+  is_among "$1" "$watched" || return 0
+  result=${stat##* }
+  result=$((result % 128 ? result % 128 + 128 : result / 256))
+  case $result in 0 | 124 | 143) [ "$comm" != "$failed_comm" ] || failure=; return ;; esac
+  log "$comm ended with exit code $result"
+  [ -n "$failure" ] || failed_at=$now
+  failure="exit code $result" failed_comm=$comm failed_birth=$birth
+  ! is_among "$1" "$shown" || lost_comm=$comm
+}
+
+# Look at the program that a shell has started last. Succeed if its exit code matters.
+note_program() {
+  read_process "$1" && [ "$comm" != sleep ] && ! is_tool && ! is_shell "$1" || return
+  if [ -n "$failure" ] && [ "$birth" -gt "$failed_birth" ]; then
+    if [ "$comm" = "$lost_comm" ] && ! is_blocked; then
+      log "the script has restarted $comm"
+      count_crash "$now" "$(date +%s)" "$failure"
+      lost_comm=
+    fi
+    [ "$successor" = "$1" ] || successor=$1 succeeded=$now
+    [ $((now - succeeded)) -lt $RECOVERY_S ] || failure= lost_comm=
+  fi
+  if ! is_among "$1" "$watched" && runs_build "$1"; then
+    : # it may fail at once, so look for its window next time
+  elif is_among "$1" "$shown" || { $searching && has_window_or_port "$1"; }; then
+    is_among "$1" "$shown" || log "watching how $comm (process $1) ends"
+    still_shown="$still_shown $1"
+  else
+    is_among "$1" "$watched" || return
+  fi
+  still_watched="$still_watched $1"
+}
+
+watch_shell() {
+  read_children "$1"
+  before=$children latest= has_work=false
+  for child in $before; do
+    read_process "$child" || continue
+    case ${stat##*) } in
+      Z*) has_work=true; note_exit "$child" ;;
+      *) is_filter "$child" || latest=$child ;;
+    esac
+  done
+  if [ -n "$latest" ] && note_program "$latest" && ! $has_work; then
+    read -r waits_in <"/proc/$1/wchan"
+    case $waits_in in do_wait* | *sigsuspend*) kill -STOP "$1" ;; esac
+    read_children "$1"
+    [ "$children" = "$before" ] && { [ "$look" != 1 ] || grep -q '^ShdPnd:.0*$' "/proc/$1/status"; } || kill -CONT "$1"
+  elif read_process "$1"; then
+    case ${stat##*) } in T*) kill -CONT "$1" ;; esac
+  fi
+  for child in $before; do
+    ! is_shell "$child" || watch_shell "$child"
+  done
+} 2>/dev/null
+
+# Spend a second on the script with the given ID. Look often, since a playlist's next film waits for us.
+watch_script() {
+  for look in 1 2 3 4 5; do
+    still_watched= still_shown= searching=false
+    [ $look != 1 ] && [ $((now - started)) -ge $STABLE_S ] || searching=true
+    watch_shell "$1"
+    watched=$still_watched shown=$still_shown
+    sleep 0.2
+  done
+}
+
+# A script that has ended leaves its background loops to themselves.
+stop_watching() {
+  [ -z "$watched" ] || kill -CONT $(processes) 2>/dev/null
+  watched= shown= failure= lost_comm=
+}
+
 # Return when the exhibit or its server has ended.
 # Set $code if the command has, and $cause unless all went well.
 watch_command() {
   code= cause= exhibit= closed= passed=0 awaited=false window_due=false ports= listened=$now
   [ "$(cat "$state/$name.window" 2>/dev/null)" != "$command_line" ] || window_due=true
   window_noted=$window_due
-  while tick; do
+  stop_watching
+  while tick "$1"; do
     if [ -z "$code" ] && ! is_alive "$1"; then
       wait "$1"
       code=$?
@@ -324,10 +435,21 @@ watch_command() {
       cause="its server on port $((0x$port)) ended"
       log "$cause"
       return
+    elif [ -n "$failure" ] && [ -z "$exhibit$shown$closed" ]; then
+      report closed
+      [ $((now - failed_at)) -ge $WINDOW_S ] || continue
+      cause=$failure
+      log "nothing has replaced $failed_comm"
+      return
     elif [ -n "$exhibit" ] || [ -z "$closed$code" ]; then
       [ -z "$code" ] || cause="its window closed" # only its parent learns its exit code
       remember_window
-      if owes_window "$1"; then report windowless; else report running; fi
+      owes_window "$1" || { report running; continue; }
+      report windowless
+      [ $crashes = 0 ] && [ $((now - started)) -ge $STABLE_S ] || continue
+      cause="it opened no window"
+      log "$cause"
+      return
     elif [ -n "$code" ] && ! has_processes; then
       log "its last process has ended"
       return
@@ -474,7 +596,7 @@ leave_with_session() {
 }
 
 tick() {
-  sleep 1
+  if [ -z "$code" ] && [ "$name" != browser ] && is_shell "$1"; then watch_script "$1"; else stop_watching; sleep 1; fi
   ticks=$((ticks + 1))
   [ $((ticks % 5)) != 0 ] || leave_with_session
   read_clock
@@ -487,6 +609,7 @@ run_once() {
   log "starting $program"
   prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
   watch_command $!
+  stop_watching
   report ending
   if is_blocked && [ ! -e "$paused" ]; then end_processes asked; else end_processes; fi
 }
@@ -746,18 +869,67 @@ refuse_twin() {
     "and give $name 'folder: $folder'; to run both, give them different args or environment"
 }
 
-# Print a line for each program that runs from the folder without a launcher, like a copy started by
-# hand. Closing it would not help, since whatever started it would do so again.
-print_other_copies() {
+# Print the ID of each process that uses the folder without a launcher.
+list_outsiders() {
   read_settings "$app/next" && [ -d "$folder" ] || return 0
   [ ! "$folder" -ef "$(getent passwd "$account" | cut -d: -f6)" ] || return 0 # all of a desktop runs there
-  real=$(realpath "$folder") executable=$(PATH=$PATH:/usr/games && command -v "$program")
+  real=$(realpath "$folder")
   candidates=$(
     find /proc/[0-9]*/exe /proc/[0-9]*/cwd -maxdepth 0 -printf '%h/ %l/\n' | grep -F " $real/"
     grep -lF "$real/" /proc/[0-9]*/cmdline
   )
   for pid in $(printf '%s\n' "$candidates" | cut -d/ -f3 | sort -nu); do
-    grep -q '^Max file locks  *unlimited' "/proc/$pid/limits" && [ "/proc/$pid/root$app" -ef "$app" ] || continue
+    grep -q '^Max file locks  *unlimited' "/proc/$pid/limits" && [ "/proc/$pid/root$app" -ef "$app" ] && echo "$pid"
+  done
+} 2>/dev/null
+
+# Write command lines alike, however they quote and however they spell their paths.
+plain_words() {
+  FOLDER=$folder awk '{
+    while (at = index($0, ENVIRON["FOLDER"])) $0 = substr($0, 1, at - 1) "." substr($0, at + length(ENVIRON["FOLDER"]))
+    gsub(/["\047;&]/, " "); $0 = " " $0; gsub(/[ \t](\.|(\/usr)?(\/local)?\/(bin|games))\//, " "); $1 = $1
+    print " " $0 " "
+  }'
+}
+
+# Succeed if the process runs the app's command, or the exhibit's line in its start script. An editor
+# or a terminal in the folder does neither.
+is_copy() {
+  [ ! "/proc/$1/exe" -ef "$folder/${program#"$folder"/}" ] || return 0
+  words=$(tr '\0\n' '  ' <"/proc/$1/cmdline" | plain_words)
+  ours=$(printf '%s\n' "$command_line" | plain_words)
+  [ "$words" != "$ours" ] && [ "$words" != " java -jar$ours" ] || return 0
+  is_shell_script "$(program_file)" || return
+  if is_shell "$1"; then
+    [ "/proc/$1/fd/10" -ef "$(program_file)" ] || [ "/proc/$1/fd/255" -ef "$(program_file)" ]
+  else
+    sed 's/#.*//' "$(program_file)" | plain_words | grep -qF -- "$words" && has_window_or_port "$1"
+  fi
+}
+
+# Print the processes of the copies that were started by hand, unless ours could not take their place.
+# A copy that has started us, as through an update button, stays.
+list_copies() (
+  [ ! -e "$app/stopped" ] && read_settings "$app/next" && pgrep -u "$account" >/dev/null || exit 0
+  for copy in $(list_outsiders); do
+    is_copy "$copy" && ! is_among $$ "$(family "$copy")" && family "$copy"
+  done | sort -nu
+) 2>/dev/null
+
+# They are closed as the app is, with the same time to save.
+close_copies() (
+  copies=$(list_copies)
+  [ -n "$copies" ] || exit 0
+  processes() { for copy in $copies; do ! is_alive "$copy" || echo "$copy"; done; }
+  end_processes
+  echo "closed a copy of $name that preflight did not start: if it has an autostart, remove that"
+)
+
+# Print a line for each program that may be a copy, but is not safe to close, or has come back.
+print_other_copies() {
+  read_settings "$app/next" || return 0
+  real=$(realpath "$folder") executable=$(PATH=$PATH:/usr/games && command -v "$program")
+  for pid in $(list_outsiders); do
     read_process "$pid" && ! is_shell "$pid" || continue
     case $(readlink "/proc/$pid/exe") in
       "$real"/*) ;;
@@ -766,18 +938,6 @@ print_other_copies() {
     printf '%s\n' "$comm (process $pid) also runs from $folder: if it is an old copy of $name, close it and remove its autostart"
   done
 } 2>/dev/null
-
-# Only a program's parent learns how it ended. Print advice if the command is a script that outlives
-# its programs: from outside, a crash there looks like the end of a film or of a finished job.
-print_hidden_crashes() {
-  read_settings "$app/next" && is_shell_script "$(program_file)" || return 0
-  lines=$(sed -E 's/(^|\s)#.*//; /^\s*$/d' "$(program_file)")
-  if printf '%s\n' "$lines" | grep -qE '\bwhile +(true|:|\[ 1 \]|sleep [0-9.]+) *(;|$)'; then
-    printf '%s\n' "$program has an endless loop, which hides crashes from health: remove it, since an app that ends is restarted"
-  elif printf '%s\n' "$lines" | tail -n 1 | grep -qE '(^|[;&])\s*(wait|sleep +\w+|tail -f .*|read( .*)?)\s*$'; then
-    printf '%s\n' "$program ends by waiting, which can hide a failed start from health: end it with 'exec PROGRAM'"
-  fi
-}
 
 # During a pause, an app that we closed would not come back.
 refuse_if_paused() {
@@ -853,7 +1013,7 @@ for_neighbours() (
 # Block all before closing any, since one may not survive the end of another.
 hold_folder() {
   [ -e "$app/stopped" ] || refuse_if_paused
-  for_neighbours refuse_if_paused && for_neighbours block && hold && for_neighbours close_app
+  for_neighbours refuse_if_paused && for_neighbours block && hold && close_copies && for_neighbours close_app
 }
 
 release_if_held() { [ ! -e "$app/held" ] || release; }
@@ -886,6 +1046,7 @@ start() {
   refuse_if_paused
   require_program
   refuse_twin
+  close_copies
   if [ "$verb" != start ] || [ -e "$app/stopped" ] || [ -e "$app/held" ] || has_new_settings; then
     hold
     adopt_settings
@@ -903,6 +1064,7 @@ restart() {
   [ -e "$app/settings" ] || die "$name has not been started"
   refuse_if_paused
   hold
+  close_copies
   release
   describe
 }
@@ -915,7 +1077,7 @@ describe() {
 }
 
 is_started() {
-  [ ! -e "$paused" ] || return
+  [ ! -e "$paused" ] && [ -z "$(list_copies)" ] || return
   [ ! -e "$app/stopped" ] && [ ! -e "$app/held" ] && has_program && ! has_new_settings && ! as_account lacks-launcher
 }
 
@@ -990,7 +1152,6 @@ control() {
     restart) restart ;;
     program) print_program ;;
     other-copies) print_other_copies ;;
-    hidden-crashes) print_hidden_crashes ;;
     stop) write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
     health) find_account || die "$name has not been started"; as_account own-health ;;
@@ -1006,7 +1167,7 @@ control() {
 }
 
 case $verb in
-  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hidden-crashes | hold | release | renew) control ;;
+  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause)
     refuse_name
