@@ -123,6 +123,7 @@ class ApplyResult(msgspec.Struct, frozen=True, kw_only=True):
     message: str = ""
     changed: bool = True
     needs_restart: bool | None = None  # see CheckResult
+    check: CheckResult | None = None  # replaces the task's diff, if the change found more to do
 
 
 RunBuiltin = Callable[[str, Args, "TaskContext", bool], Awaitable[CheckResult]]
@@ -460,6 +461,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
         return cls(
             index=index,
             message=applied.message,
+            check=applied.check,
             changed=applied.changed,
             needs_restart=applied.needs_restart,
         )

@@ -293,9 +293,10 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         async def stage(found: Comparison) -> Tree:
             return await self._stage(params, state._replace(folder=found), ctx)
 
-        after, summary = await update_folder(state.folder, stage, ctx)
+        after, summary, revised = await update_folder(state.folder, stage, ctx)
         message = f"unpacked {state.archive.name} to {params.dest}: {summary}"
-        return Applied(state=state._replace(folder=after), message=message)
+        found = state._replace(folder=revised) if revised else None
+        return Applied(state=state._replace(folder=after), found=found, message=message)
 
     async def _stage(self, params: ArchiveParams, state: ArchiveState, ctx: TaskContext) -> Tree:
         folder = posixpath.join(state.folder.dest.root, STAGING_NAME)

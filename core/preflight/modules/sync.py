@@ -177,9 +177,10 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
             return await Staging(params.dest, folder, found.plan.files, ctx, remote=remote).fill()
 
-        after, summary = await update_folder(state.folder, stage, ctx)
+        after, summary, revised = await update_folder(state.folder, stage, ctx)
         message = f"synced {params.dest}: {summary}"
-        return Applied(state=state._replace(folder=after), message=message)
+        found = state._replace(folder=revised) if revised else None
+        return Applied(state=state._replace(folder=after), found=found, message=message)
 
 
 def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:

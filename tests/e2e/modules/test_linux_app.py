@@ -662,6 +662,11 @@ def test_loop_hides_no_crash_and_may_play_films(exhibit):
     exhibit.wait_for_log("nothing has replaced")
     assert "(exit code 1)" in exhibit.control("health", "show")[1]
 
+    exhibit.control("stop", "show")
+    (exhibit.dest / "start").write_text("#!/bin/sh\n./missing & sleep 600 & wait\n")
+    exhibit.start_with()
+    exhibit.wait_for_log("nothing has replaced the program")
+
 
 def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
     write_tree(exhibit.dest, exhibit.build("1", start=b"#!/bin/sh" + APP, unsaved=b"default"))
@@ -678,6 +683,7 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
         copy.wait()
     assert "closed a copy of show" in output
     assert "show.saved: '/unsaved'" in output
+    assert re.search(r"unsaved.*0 B.*7 B", output), output
 
 
 @needs_node

@@ -58,10 +58,12 @@ class Applied(msgspec.Struct, Generic[S], frozen=True, kw_only=True):
     """The outcome of a change.
 
     ``state`` is the new state, if it was inspected in the same round trip. A change that
-    ``needs_reboot`` is not verified. ``message`` replaces the default message.
+    ``needs_reboot`` is not verified. ``message`` replaces the default message. ``found`` is the
+    state before the change, if that turned out to differ from the checked one.
     """
 
     state: S | None = None
+    found: S | None = None
     needs_reboot: bool = False
     message: str = ""
 
@@ -188,7 +190,10 @@ class StateModule(ABC, Generic[P, S]):
                 _refuse_new_deletions(unmet, diff)
             details = "; ".join(map(_describe, unmet))
             raise VerificationError(f"{title} still differs after the change: {details}", unmet)
-        return ApplyResult(message=message)
+        if (found := applied.found) is None:
+            return ApplyResult(message=message)
+        check = self.check_result(params, found, self.diff(params, found), ctx)
+        return ApplyResult(message=message, check=check)
 
 
 class PosixModule(StateModule[P, S]):

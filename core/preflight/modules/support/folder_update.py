@@ -32,10 +32,13 @@ Stage = Callable[[Comparison], Awaitable[Tree]]
 class Updated(NamedTuple):
     after: Comparison
     summary: str
+    revised: Comparison | None
+    """What was carried out, if the app has edited files since the check."""
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
     goal, build, saving = found.goal, found.build, None
+    revised = None
     staged = await _upload(found, stage, ctx)
     app = goal.app if found.plan.changes_content else None
     if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
@@ -52,6 +55,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
             else:
                 if now.plan.files != found.plan.files:
                     staged = await stage(now)
+                    revised = now
                 found = now
             saving = await _save_edits(now, found.plan, ctx)
         await _commit(found, ctx)
@@ -62,7 +66,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
     if saving and saving.outdated:
         await folders_of(ctx).discard(saving.root, saving.outdated)
     _carry_over_digests(found, staged, dest)
-    return Updated(await _record(found, dest, ctx), found.plan.summary())
+    return Updated(await _record(found, dest, ctx), found.plan.summary(), revised)
 
 
 async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:

@@ -93,6 +93,8 @@ class SingleReporter:
             self._report.needs_restart = result.needs_restart
             self._status = "changed" if result.changed else "ok"
             self._message = result.message or self._message
+            if result.changed and result.check is not None:
+                self._report.changes = self._ctx.visible_changes(result.check)
 
     def end_phase(self) -> None:
         if self._failure is not None:

@@ -110,7 +110,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                 item,
                 self.module,
                 replace(ctx, checked_state=state),
-                lambda result: self._applied(replace(result, check=second_check)),
+                lambda result: self._applied(replace(result, check=result.check or second_check)),
                 in_loop=self.items.is_loop,
             )
 

@@ -332,12 +332,12 @@ note_exit() {
   result=$((result % 128 ? result % 128 + 128 : result / 256))
   case $result in 0 | 124 | 143) [ "$comm" != "$failed_comm" ] || failure=; return ;; esac
   log "$comm ended with exit code $result"
-  [ -n "$failure" ] || failed_at=$now
-  failure="exit code $result" failed_comm=$comm failed_birth=$birth
+  [ -n "$failure" ] || failed_at=$now successor=
+  failure="exit code $result" failed_comm=$comm failed_birth=$(read -r own _ </proc/self/stat; read_process "$own"; echo "$birth")
   ! is_among "$1" "$shown" || lost_comm=$comm
 }
 
-# Look at the program that a shell has started last. Succeed if its exit code matters.
+# Look at a child of a shell. Succeed if its exit code matters.
 note_program() {
   read_process "$1" && [ "$comm" != sleep ] && ! is_tool && ! is_shell "$1" || return
   if [ -n "$failure" ] && [ "$birth" -gt "$failed_birth" ]; then
@@ -346,10 +346,10 @@ note_program() {
       count_crash "$now" "$(date +%s)" "$failure"
       lost_comm=
     fi
-    [ "$successor" = "$1" ] || successor=$1 succeeded=$now
+    [ -n "$successor" ] && is_alive "$successor" || successor=$1 succeeded=$now
     [ $((now - succeeded)) -lt $RECOVERY_S ] || failure= lost_comm=
   fi
-  if ! is_among "$1" "$watched" && runs_build "$1"; then
+  if ! is_among "$1" "$watched" && ! is_in_background "$1" && runs_build "$1"; then
     : # it may fail at once, so look for its window next time
   elif is_among "$1" "$shown" || { $searching && has_window_or_port "$1"; }; then
     is_among "$1" "$shown" || log "watching how $comm (process $1) ends"
@@ -362,15 +362,19 @@ note_program() {
 
 watch_shell() {
   read_children "$1"
-  before=$children latest= has_work=false
+  before=$children waits_for_one=false has_work=false
   for child in $before; do
     read_process "$child" || continue
     case ${stat##*) } in
       Z*) has_work=true; note_exit "$child" ;;
-      *) is_filter "$child" || latest=$child ;;
+      *)
+        if is_filter "$child"; then :
+        elif note_program "$child"; then waits_for_one=true
+        elif $waits_for_one && ! is_in_background "$child"; then waits_for_one=false
+        fi ;;
     esac
   done
-  if [ -n "$latest" ] && note_program "$latest" && ! $has_work; then
+  if $waits_for_one && ! $has_work; then
     read -r waits_in <"/proc/$1/wchan"
     case $waits_in in do_wait* | *sigsuspend*) kill -STOP "$1" ;; esac
     read_children "$1"
@@ -385,12 +389,35 @@ watch_shell() {
 
 # Spend a second on the script with the given ID. Look often, since a playlist's next film waits for us.
 watch_script() {
-  for look in 1 2 3 4 5; do
+  looks=5 gap=0.2
+  # A broken build lives only for a moment.
+  [ $((now - started)) -ge $HEALTHY_S ] || [ -n "$shown" ] || looks=40 gap=0.01
+  for look in $(seq $looks); do
     still_watched= still_shown= searching=false
     [ $look != 1 ] && [ $((now - started)) -ge $STABLE_S ] || searching=true
     watch_shell "$1"
     watched=$still_watched shown=$still_shown
-    sleep 0.2
+    sleep $gap
+  done
+  [ -n "$failure" ] || [ $((now - started)) -ge $STABLE_S ] || note_failed_start
+}
+
+# A program that cannot even be loaded is gone before any look. It leaves a script that only waits,
+# and a complaint of the shell or the loader as the log's last line.
+note_failed_start() {
+  tail -n 1 "$state/$name.log" 2>/dev/null |
+    grep -aqE ': (line )?[0-9]+: .*(not found|No such file|denied|format error)|loading shared libraries|Segmentation fault' || return
+  for pid in $(processes); do
+    ! read_process "$pid" || [ "$comm" = sleep ] || is_tool || is_filter "$pid" || is_shell "$pid" || return
+  done
+  failure="its program did not start" failed_comm="the program" failed_at=$now failed_birth=0 successor=
+}
+
+# Succeed if a program has failed, and what is left is no exhibit. A server does not make up for a window.
+lacks_exhibit() {
+  [ -n "$failure" ] && [ -z "$exhibit$closed" ] || return
+  for pid in $shown; do
+    [ -n "$lost_comm" ] && ! has_window "$pid" || return
   done
 }
 
@@ -435,7 +462,7 @@ watch_command() {
       cause="its server on port $((0x$port)) ended"
       log "$cause"
       return
-    elif [ -n "$failure" ] && [ -z "$exhibit$shown$closed" ]; then
+    elif lacks_exhibit; then
       report closed
       [ $((now - failed_at)) -ge $WINDOW_S ] || continue
       cause=$failure
