@@ -676,7 +676,7 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
     try:
         exhibit.has_run("1")
         (exhibit.folder / "build/version").write_text("2")
-        output = exhibit.deploy()
+        output = exhibit.deploy("-v")
         exhibit.has_run("1 2")
     finally:
         copy.kill()
