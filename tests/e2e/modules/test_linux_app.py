@@ -683,7 +683,7 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
         copy.wait()
     assert "closed a copy of show" in output
     assert "show.saved: '/unsaved'" in output
-    assert re.search(r"unsaved.*0 B.*7 B", output), output
+    assert "show/unsaved  changed" in output
 
 
 @needs_node
