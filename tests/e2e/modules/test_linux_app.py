@@ -263,7 +263,7 @@ def test_helper_does_not_hide_a_crash(exhibit):
 def test_build_that_dies_before_its_window_is_unhealthy_although_its_script_waits(exhibit):
     start = f"#!/bin/sh\nsleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app & wait"
     exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
-    exhibit.deploy(state="stopped")
+    assert "start ends by waiting" in exhibit.deploy(state="stopped")
     exhibit.start_with(HEALTHY_S=0)
     wait_until((exhibit.home / ".local/state/preflight/show.window").exists, exhibit.log)
     (exhibit.home / "broken").touch()
@@ -637,6 +637,9 @@ def test_server_that_dies_behind_a_script_is_a_crash(exhibit):
     exhibit.has_run("1 1")
     code, output = exhibit.control("health", "show")
     assert (code, "(its server on port" in output) == (1, True), output
+
+    (exhibit.dest / "start").write_text("#!/bin/sh\nunclutter &\nexec ./app # & wait\n")
+    assert exhibit.control("hidden-crashes", "show") == (0, "")
 
 
 @needs_node

@@ -154,6 +154,17 @@ tasks:
       env: {NAME: "{{ name }}"}
       args: [-c, '! /usr/local/bin/preflight-app other-copies "$NAME" 2>/dev/null | grep -m 1 . >&2']
 
+  - name: Look for a script that hides crashes
+    when: *installs
+    read_only: true
+    ignore_errors: true
+    shell:
+      cmd: sh
+      env:
+        NAME: "{{ name }}"
+        DUE: "{{ copied.changed or unpacked.changed or settings.changed }}"
+      args: [-c, '[ "$DUE" = false ] || ! /usr/local/bin/preflight-app hidden-crashes "$NAME" 2>/dev/null | grep . >&2']
+
   - name: Remove
     when: state == 'absent'
     shell:

@@ -299,6 +299,12 @@ has_lost_server() {
 # collects it. So a shell that waits for the exhibit is suspended until it has something to do: a
 # child has ended, or a signal has come. $watched lists the programs for which we do so, and $shown
 # those of them with a window or a port. The others are the build's, and may yet open one.
+#
+# This is only for scripts that outlive their programs. Any other ends with its exhibit, and is left alone.
+
+script_lines() { is_shell_script "$(program_file)" && sed -E 's/(^|\s)#.*//; /^\s*$/d' "$(program_file)"; }
+restarts_programs() { script_lines | grep -qE '\bwhile +(true|:|\[ 1 \]|sleep [0-9.]+) *(;|$)|(^|;)\s*(until|while +!) '; }
+ends_by_waiting() { script_lines | tail -n 1 | grep -qE '(^|[;&])\s*(wait|sleep +\w+|tail -f .*|read( .*)?)\s*$'; }
 
 read_children() { children=; read -r children 2>/dev/null <"/proc/$1/task/$1/children"; }
 
@@ -434,6 +440,8 @@ watch_command() {
   [ "$(cat "$state/$name.window" 2>/dev/null)" != "$command_line" ] || window_due=true
   window_noted=$window_due
   stop_watching
+  outlives=false
+  if [ "$name" != browser ] && { restarts_programs || ends_by_waiting; }; then outlives=true; fi
   while tick "$1"; do
     if [ -z "$code" ] && ! is_alive "$1"; then
       wait "$1"
@@ -623,7 +631,7 @@ leave_with_session() {
 }
 
 tick() {
-  if [ -z "$code" ] && [ "$name" != browser ] && is_shell "$1"; then watch_script "$1"; else stop_watching; sleep 1; fi
+  if [ -z "$code" ] && [ "$outlives" = true ] && is_shell "$1"; then watch_script "$1"; else stop_watching; sleep 1; fi
   ticks=$((ticks + 1))
   [ $((ticks % 5)) != 0 ] || leave_with_session
   read_clock
@@ -966,6 +974,12 @@ print_other_copies() {
   done
 } 2>/dev/null
 
+# A program that fails at once, and is not started again, can be gone before the launcher looks.
+print_hidden_crashes() {
+  read_settings "$app/next" && ends_by_waiting || return 0
+  printf '%s\n' "$program ends by waiting, which can hide a failed start from health: end it with 'exec PROGRAM'"
+}
+
 # During a pause, an app that we closed would not come back.
 refuse_if_paused() {
   [ ! -e "$paused" ] || die "$name is paused: run 'preflight-app resume' first"
@@ -1179,6 +1193,7 @@ control() {
     restart) restart ;;
     program) print_program ;;
     other-copies) print_other_copies ;;
+    hidden-crashes) print_hidden_crashes ;;
     stop) write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
     health) find_account || die "$name has not been started"; as_account own-health ;;
@@ -1194,7 +1209,7 @@ control() {
 }
 
 case $verb in
-  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hold | release | renew) control ;;
+  start | start-afresh | restart | stop | remove | health | is-started | program | other-copies | hidden-crashes | hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause)
     refuse_name
