@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from preflight import __version__, debug_log
 from preflight.control import RunControl
+from preflight.engine.halted_changes import halted_changes
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
 from preflight.engine.run_config import (
@@ -421,6 +422,7 @@ class Engine:
             warnings=self._warnings,
             rollout=self._rollout,
             may_forget_handlers=self._may_forget_handlers,
+            halted_changes=lambda target: halted_changes(prepared, self._config.bases, target),
             rollout_of_apply=self._rollout_of_apply,
             started_by=_operator(),
             sources=task_sources(prepared.playbook),

@@ -66,6 +66,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     health_only: bool = False
     lacks_approved_target: bool = False
     may_forget_handlers: bool = False
+    halted_changes: Callable[[str], Awaitable[set[str]]] | None = None
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
 
@@ -110,6 +111,7 @@ class Runner:
                 concurrency,
                 is_retry=bool(options.retry_of),
                 may_forget_handlers=options.may_forget_handlers,
+                halted_changes=options.halted_changes,
             )
 
     async def run(self) -> int:

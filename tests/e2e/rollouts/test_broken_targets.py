@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import socket
 
 import pytest
 
@@ -153,6 +154,23 @@ def test_only_a_fresh_checkout_warns_that_a_restart_may_be_due(site):
     assert "keep .preflight/" not in site.apply()
     site.forget()
     assert "keep .preflight/" in site.apply()
+
+
+def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
+    site.apply("-e", "style=bad", code=1)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        off = f'"ssh", "address": "127.0.0.1", "port": {closed.getsockname()[1]}'
+        site.edit("preflight.yml", '"a", "transport": "local"', f'"a", "transport": {off}')
+        site.run("retry", code=1)
+        assert "-t '!a'" in site.apply("-e", "style=bad", code=1)
+        assert site.showing("bad") == "a"
+        assert "halted" not in site.apply("-e", "style=new", code=1)
+    assert site.showing("new") == "bc"
+
+
+def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):
+    assert "add -t" not in site.apply("-e", "style=bad", "-t", "a", code=1)
 
 
 def test_a_corrected_restart_runs_again_only_after_a_halt(site):

@@ -67,7 +67,9 @@ class Rollout:
         *,
         is_retry: bool,
         may_forget_handlers: bool,
+        halted_changes: Callable[[str], Awaitable[set[str]]] | None,
     ) -> None:
+        self._halted_changes = halted_changes
         self._is_retry = is_retry
         self._may_forget_handlers = may_forget_handlers
         self._plan = plan
@@ -117,6 +119,9 @@ class Rollout:
             names = first_few(refused, _MAX_NAMES)
             self._halt(f"a retry cannot begin with {names}", needs_apply=True)
             return
+        for member in self._absent():
+            if self._halted_changes and (tasks := await self._halted_changes(member.name)):
+                self._proof.absent[member] = tasks
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
@@ -182,6 +187,11 @@ class Rollout:
             if not self._is_blocked():
                 self._is_health_current = True
                 return
+
+    def _absent(self) -> list[Member]:
+        """Return the targets that should go first, but are offline or refused."""
+        left_out = (m for m in self._members if m.is_resumed and m.state is not State.QUEUED)
+        return [member for member in left_out if not member.findings.is_up_to_date]
 
     def _queue(self) -> list[Member]:
         return [member for member in self._members if member.state is State.QUEUED]
@@ -346,8 +356,7 @@ class Rollout:
             names = first_few(waves[0].targets, _MAX_NAMES)
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
-        absent = {m.name for m in members if m.is_resumed and m.state is not State.QUEUED}
-        if waves and (absent := absent.difference(in_order)):
+        if waves and (absent := [m.name for m in self._absent() if m not in self._proof.absent]):
             self._emit(Diagnostic(level="warning", summary=going_on_without(absent)))
         if in_order and self._may_forget_handlers:
             self._emit(Diagnostic(level="warning", summary=_NO_RECORD))

@@ -104,6 +104,8 @@ class Judge:
         return reason + self._way_around(holders)
 
     def _way_around(self, members: Collection[Member]) -> str:
+        if not self._members.count(*WAITING, *IN_ROUND):  # nobody is left to go on with
+            return ""
         others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
         return f"; if the change is not the cause, add -t {others} to {self._next_run}"
 

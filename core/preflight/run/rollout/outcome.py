@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable
 import msgspec
 
 from preflight.events import (
+    Basis,
     Event,
     HealthChecked,
     RolloutChanged,
@@ -46,6 +47,7 @@ class RolloutOutcome(msgspec.Struct):
     called: set[str] = set()
     failed_but_healthy: set[str] = set()
     failed: set[str] = set()
+    applied: dict[str, dict[str, Basis]] = {}  # by target and task
     halt: RolloutChanged | None = None
     _in_waves: bool = False
     _before: dict[str, HealthChecked] = {}
@@ -60,6 +62,11 @@ class RolloutOutcome(msgspec.Struct):
     def broken(self) -> set[str]:
         checked = self.unproven & self.called & self._latest.keys()
         return {name for name in checked if self._latest[name].verdict == "unhealthy"}
+
+    def suspect_tasks(self, target: str) -> set[str]:
+        """Return the tasks that changed a broken target, and no target that passed."""
+        passed = (self.applied.get(name, ()) for name in self.changed - self.unproven)
+        return set(self.applied[target]).difference(*passed) if target in self.broken else set()
 
     def update(self, event: Event) -> None:
         match event:
@@ -78,6 +85,8 @@ class RolloutOutcome(msgspec.Struct):
             case TaskStarted(phase="apply") if self._in_waves:
                 for names in (self.called, self.changed, self.unproven):
                     names.add(event.target)
+                if event.basis is not None:
+                    self.applied.setdefault(event.target, {})[event.task] = event.basis
             case TargetJudged() if event.judgement != "proving" and event.target in self.changed:
                 self._judge(event)
             case WaveChanged(state="running"):

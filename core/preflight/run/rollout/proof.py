@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from preflight.run.rollout.gate import TaskChange
+from preflight.run.rollout.gate import Findings, TaskChange
 from preflight.run.rollout.members import Member, Members, State
 
 Part: TypeAlias = tuple[str, str]  # a task's key, and a digest or _ITSELF
@@ -34,6 +34,7 @@ class Proof:
         # handler that is never triggered would put each target into a round of its own.
         self._unlikely: set[Part] = set()
         self._users: defaultdict[str, set[Member]] = defaultdict(set)  # by digest
+        self.absent: dict[Member, set[str]] = {}  # broken and offline, with the tasks to blame
 
     def note(self, member: Member, changes: Iterable[TaskChange]) -> None:
         """Note the values of changes that a target has or needs."""
@@ -99,8 +100,13 @@ class Proof:
     def suspects(self, wanted: Mapping[Member, Sequence[TaskChange]]) -> dict[str, set[Member]]:
         """Return the tasks with a ``wanted`` change that only unhealthy targets have, and those."""
         suspects: defaultdict[str, set[Member]] = defaultdict(set)
+        wanted_tasks = {change.task for changes in wanted.values() for change in changes}
+        for member, tasks in self.absent.items():
+            if member.findings == Findings():  # it has not come back
+                for task in tasks & wanted_tasks:
+                    suspects[task].add(member)
         if not self._is_required or not any(member.is_unhealthy for member in self._members):
-            return {}
+            return suspects
         holders: defaultdict[_Version | str, list[Member]] = defaultdict(list)
         for member in self._members:
             got = member.findings.needs if member.state is State.PASSED else []

@@ -669,6 +669,40 @@ async def test_a_pause_does_not_prolong_the_last_soak(project):
     assert (await fleet.run(), fleet.states) == (0, ["paused"])
 
 
+async def test_a_halt_names_the_first_failures_and_each_target_fails_once(project):
+    fleet = Fleet(project, "1", dict.fromkeys(NAMES[1:5], "blank"), max_failed=3)
+    assert (await fleet.run(), fleet.changed) == (1, NAMES[:5])
+    (halt,) = fleet.recorder.of(RolloutChanged)
+    assert (halt.wave, "k3 is unhealthy" in halt.reason, "; and 1 more" in halt.reason) == (
+        5,
+        True,
+        True,
+    )
+    assert [each.target for each in fleet.recorder.of(TargetJudged, judgement="failed")] == NAMES[
+        1:5
+    ]
+    assert not fleet.recorder.of(TargetJudged, target="k5")  # it never started
+
+
+async def test_a_wave_passes_with_its_own_healthy_targets(project):
+    fleet = Fleet(project, "1,rest", {"k1": "blank"}, count=3, max_failed=1)
+    await fleet.run()
+    passed = fleet.recorder.of(WaveChanged, state="passed")
+    assert [event.targets for event in passed] == [["k0"], ["k2"]]
+
+
+async def test_says_that_no_check_applies_to_a_target(project):
+    fleet = Fleet(project, "1", count=1, check={"when": False})
+    assert await fleet.run() == 0
+    (judged,) = fleet.recorder.of(TargetJudged)
+    assert judged.reason == "has no health check that applies to it"
+
+
+async def test_without_health_checks_a_change_that_succeeds_is_proof(project):
+    fleet = Fleet(project, "rest", count=3, plan={"health": []})
+    assert (await fleet.run(), fleet.rounds) == (0, ["1: k0", "1: k1 k2"])
+
+
 async def test_a_fix_goes_to_a_broken_one_of_the_resumed_targets_first(project):
     fleet = Fleet(project, "1,rest", {"k2": "cured"}, count=3, unproven=["k1", "k2"])
     assert (await fleet.run(), fleet.changed) == (0, ["k2", "k1", "k0"])
