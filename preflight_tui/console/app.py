@@ -5,6 +5,8 @@ The engine of a run is a separate process, so the run continues whatever happens
 
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cached_property
@@ -38,6 +40,7 @@ if TYPE_CHECKING:
     from preflight_tui.console.home.session import Session
 
 _STARTING = "run"  # the group of the job that starts an engine
+_REACTION_S = 0.25  # a key that comes so soon after a new screen was meant for the old one
 
 
 class ConsoleApp(RunConsole):
@@ -62,6 +65,7 @@ class ConsoleApp(RunConsole):
         self._main_run = self._open_folder
         """The run that gives the exit code: the last one started, or opened from home."""
         self._main_code = 0
+        self._escape_stops_until = 0.0
         self._visited: set[Path] = set()
         self._earlier_summaries: list[str] = []
 
@@ -107,6 +111,11 @@ class ConsoleApp(RunConsole):
             # A retry or a reviewed apply takes the place of the run that it continues.
             self._go_on_to(result, "run", anew=argv[0] == "retry" or "--reviewed" in argv)
             self._open(result, review="--review" in argv, is_main=True)
+            self._escape_stops_until = math.inf
+            self.call_after_refresh(shown)
+
+        def shown() -> None:
+            self._escape_stops_until = time.monotonic() + _REACTION_S
 
         if not self.at_home and unfinished.password_rejected(self.store):
             self.jobs.forget_secret_vars()
@@ -191,6 +200,9 @@ class ConsoleApp(RunConsole):
             self.home.back()
         elif _STARTING in self.jobs.activities:
             self.jobs.stop(_STARTING)
+        elif time.monotonic() < self._escape_stops_until and not self.over:
+            self._escape_stops_until = 0.0
+            self.jobs.stop_new_run()
         elif (undo := self.view.undo_step()) is not None:
             undo()
             self.paint(None)

@@ -140,15 +140,12 @@ def idle_message(store: Store, row: int) -> str:
     return f"No running or pending tasks on {store.grid.rows[row].name}."
 
 
-def run_confirmation_lines(store: Store, warning: str = "") -> list[Parts]:
-    """Return the confirmation text for cancelling the run, preceded by ``warning``."""
+def run_confirmation_lines(store: Store) -> list[Parts]:
+    """Return the confirmation text for cancelling the run."""
     running = running_count(store, "")
     tasks = "1 task is" if running == 1 else f"{running or 'No'} tasks are"
     plugin = _has_active_plugin(store, range(len(store.grid.rows)))
-    lines: list[Parts] = []
-    if warning:
-        lines += [[(warning, "warning")], []]
-    lines += [[("Cancel the whole run?", "bold")], []]
+    lines: list[Parts] = [[("Cancel the whole run?", "bold")], []]
     lines.append([(f"{tasks} running. No new task will start.", "")])
     if running:
         lines += [[], [(_cancel_effect(store, plugin=plugin), "muted")]]

@@ -187,7 +187,7 @@ async def test_ctrl_c_asks_then_cancels_then_kills_then_leaves(console: Opener) 
 async def test_finished_target_offers_to_cancel_the_run(console: Opener) -> None:
     async with console(scene_lines("running")) as ui:
         await ui.press("up", "c")
-        await ui.sees("Cancel the whole run?")
+        await ui.sees("Cancel the whole run instead")
 
 
 async def test_a_run_that_is_over_cannot_be_cancelled(console: Opener) -> None:

@@ -152,6 +152,16 @@ async def test_escape_at_a_secret_prompt_starts_no_run():
     assert not Path(".preflight/runs").exists()
 
 
+@pytest.mark.slow
+async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet():
+    Path("site.yml").write_text("tasks: [{shell: {cmd: sleep, args: ['100']}}]")
+    app = ConsoleApp(on_open=lambda _: app.call_next(app.action_step_back))
+    async with home(app) as ui:
+        app.start_run(["apply", "site.yml", "-t", "here"])
+        await ui.until(lambda: not app.at_home and app.store.grid.finished)
+        assert app.store.grid.finished.exit_code == 130
+
+
 async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
     app, started = FixedHome("museum", Options()), []
     app.start_run = started.append

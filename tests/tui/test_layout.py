@@ -74,9 +74,14 @@ async def test_prompt_shows_its_label(console: Opener) -> None:
         await ui.sees("show only lines with: x")
 
 
-async def test_cancel_on_an_idle_target_explains_why_it_offers_the_run(console: Opener) -> None:
+async def test_cancel_on_an_idle_target_does_not_widen_to_the_run(console: Opener) -> None:
     async with console(scene_lines("running"), keys=("up", "c")) as ui:
-        await ui.sees("No running or pending tasks on web-001", "Cancel the whole run?")
+        await ui.sees("No running or pending tasks on web-001", "Cancel the whole run instead")
+        await ui.press("y")
+        assert ui.feed.cancels == []
+        await ui.pilot.click("#answers", offset=(8, 1))  # one click is enough
+        await ui.sees("Cancelling")
+        assert ui.feed.cancels == [("", False)]
 
 
 async def test_eta_comes_from_earlier_runs(console: Opener) -> None:

@@ -79,7 +79,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
             terminal.keys("-l", value)
             terminal.sees(value[-8:])
         step("C-s", ["Connect "], "New host key", "SHA256:")
-        step("y", ["Trust this key", "▸ y"], "kiosk is ready")
+        step("y", ["Trust this key"], "kiosk is ready")
         step("y", ["▸ a y"], "Added kiosk")  # already selected
         step("Space", ["␣ mark"], "1 marked")
         step("c", ["c check"], "CHECK", "FINISHED")
@@ -87,10 +87,10 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
         assert not greeting.exists()
         step("V", ["V review"], "What would change", "␣ select")
         step("a A", ["a all", "A apply"], "Apply them")
-        step("y", ["Apply them", "▸ A y"], "APPLY", "waiting 42")
+        step("y", ["Apply them"], "APPLY", "waiting 42")
         assert greeting.read_text() == "hello"
         step("c", ["c cancel"], "Keep running")
-        step("C", ["Cancel the whole run", "▸ C"], "CANCELLED", "esc close")
+        step("C", ["Cancel the whole run"], "CANCELLED", "esc close")
         step("y", ["preflight    site"])  # the header, beside the dialog
         terminal.lacks("esc close")
         step("Escape", ["esc home"], "Targets (1)", "1 marked", "cancelled")

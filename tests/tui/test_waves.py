@@ -119,6 +119,15 @@ async def test_pauses_continues_and_halts(console):
         assert ui.feed.commands[2:] == ["halt"]
 
 
+@pytest.mark.parametrize(("key", "command"), [("escape", "continue"), ("y", "halt")])
+async def test_rollout_is_paused_while_it_asks_whether_to_halt(console, key, command):
+    async with console(first_wave().lines, keys=("S",)) as ui:
+        await ui.sees("Halt the rollout?")
+        assert ui.feed.commands == ["pause"]
+        await ui.press(key)
+        assert ui.feed.commands == ["pause", command]
+
+
 async def test_asks_about_an_unknown_verdict(console):
     scene = first_wave()
     scene.emit(RolloutChanged(state="asking", wave=1, reason="kiosk-1 has [b]no\x1b[2J capture"))

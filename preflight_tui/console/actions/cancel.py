@@ -27,7 +27,7 @@ def ask(app: Console) -> None:
         _ask_marked(app)
         return
     if not cancel_text.has_work(store, row):
-        ask_run(app, cancel_text.idle_message(store, row))
+        _say_idle(app, cancel_text.idle_message(store, row))
         return
     if not cancel_text.can_cancel(store, row, column):
         column = most_relevant_column(store, row)  # the cursor may be on a finished task
@@ -59,7 +59,7 @@ def _ask_marked(app: Console) -> None:
     active = {app.store.grid.rows[row].target for row in rows}
     targets = [target for target in marked(app) if target in active]
     if not targets:
-        ask_run(app, "The marked targets have no running or pending tasks.")
+        _say_idle(app, "The marked targets have no running or pending tasks.")
         return
     lines: list[Parts] = [[("Cancel all tasks on these targets?", "bold")], []]
     lines.append([(join_names(targets), "")])
@@ -67,11 +67,18 @@ def _ask_marked(app: Console) -> None:
     _confirm(app, lambda: lines, Answer("cancel.task", label, lambda: cancel(app, *targets)))
 
 
-def ask_run(app: Console, warning: str = "") -> None:
-    """Ask whether to cancel the run, showing ``warning`` above the question."""
+def _say_idle(app: Console, message: str) -> None:
+    """Say that the chosen targets have nothing to cancel. Here, yes does not widen the scope."""
+    answer = _answer(app, "cancel.run", "Cancel the whole run instead", "")
+    lines: list[Parts] = [[(message or "No target is selected.", "warning")]]
+    _confirm(app, lambda: lines, answer._replace(needs_own_key=True))
+
+
+def ask_run(app: Console) -> None:
+    """Ask whether to cancel the run."""
     if _can_cancel(app):
         answer = _answer(app, "cancel.run", "Cancel the whole run (or ctrl+c again)", "")
-        _confirm(app, lambda: cancel_text.run_confirmation_lines(app.store, warning), answer)
+        _confirm(app, lambda: cancel_text.run_confirmation_lines(app.store), answer)
 
 
 def ask_leave(app: Console) -> None:

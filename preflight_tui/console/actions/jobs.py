@@ -24,6 +24,14 @@ def _ignore(_notice: str) -> None:
     pass
 
 
+async def _result_of(child: Child) -> Path | ChildExit:
+    try:
+        return await asyncio.to_thread(child.result)
+    except asyncio.CancelledError:  # its run may have begun
+        child.interrupt()
+        raise
+
+
 class Jobs:
     """The work in the background, and the secrets that were typed for it."""
 
@@ -33,6 +41,7 @@ class Jobs:
         """The answers to secret prompts, held in memory for a run's review and retries."""
         self.activities: dict[str, str] = {}
         """A description of the work in progress, by worker group."""
+        self._engine: Child | None = None
 
     def start(self, group: str, text: str, work: Callable[[], Awaitable[None]]) -> None:
         """Run ``work`` in the background and show ``text``. A group runs one job at a time."""
@@ -53,6 +62,11 @@ class Jobs:
         """Cancel the jobs of ``groups``."""
         for group in groups:
             self._app.workers.cancel_group(self._app, group)  # pyright: ignore[reportUnknownMemberType]
+
+    def stop_new_run(self) -> None:
+        """Cancel the run that was started last, even if no console has attached to it yet."""
+        if self._engine is not None:
+            self._engine.interrupt()
 
     async def run_command(self, argv: list[str], on_notice: OnNotice = _ignore) -> ChildExit:
         """Run a command that starts no run, and return its exit code and output."""
@@ -81,11 +95,13 @@ class Jobs:
             child.interrupt()
             raise
         finally:
-            result = await asyncio.to_thread(child.result)
+            result = await _result_of(child)
             if child.new_keys and self._app.is_running:
                 lines: list[Parts] = [[(plain(message), "")] for message in child.new_keys]
                 self._app.push_screen(TextDialog("New host keys", lines))
-        if not isinstance(result, Path) and result.code:
+        if isinstance(result, Path):
+            self._engine = child
+        elif result.code:
             self.answers.clear()  # one of them may have been mistyped
         return result
 

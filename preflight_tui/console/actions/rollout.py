@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from textual.app import App
+
 from preflight.control import RolloutCommand
 from preflight_tui.console.engine_requests import send_request
 from preflight_tui.console.interface import Console, console
@@ -43,6 +45,30 @@ class Question(ChoiceDialog):
             super().show(changes)
 
 
+class HaltQuestion(ChoiceDialog):
+    """Asks whether to halt, and pauses the rollout meanwhile."""
+
+    def __init__(self, app: Console) -> None:
+        self._run = app
+        self._owns_pause = app.store.waves.status.state == "running"
+        lines: list[Parts] = [[("Halt the rollout?", "bold")], [], [(_HALT_EFFECT, "muted")]]
+        lines += [[], [("No further target begins until you answer.", "")]]
+        self._halt = Answer("rollout.halt", "Halt it")
+        decline = "Keep going" if self._owns_pause else "Not now"
+        super().__init__("Halt", lines, self._halt, decline=decline, live=True)
+
+    def open(self, app: App[int]) -> None:
+        if self._owns_pause:
+            _send(self._run, "pause")
+        app.push_screen(self, self._answered)
+
+    def _answered(self, answer: Answer | None) -> None:
+        if answer is self._halt:
+            _send(self._run, "halt")
+        elif self._owns_pause and self._run.active:
+            _send(self._run, "continue")
+
+
 def ask_if_due(app: Console) -> bool:
     """Show a new question, unless a dialog is taking input. Return whether it was shown."""
     status = app.store.waves.status
@@ -67,9 +93,7 @@ def pause_or_continue(app: Console) -> None:
 def ask_halt(app: Console) -> None:
     """Ask whether to halt the rollout."""
     if _can_steer(app):
-        lines: list[Parts] = [[("Halt the rollout?", "bold")], [], [(_HALT_EFFECT, "muted")]]
-        answer = Answer("rollout.halt", "Halt it", lambda: _send(app, "halt"))
-        ChoiceDialog("Halt", lines, answer, decline="Keep going", live=True).open(app)
+        HaltQuestion(app).open(app)
 
 
 def _can_steer(app: Console) -> bool:

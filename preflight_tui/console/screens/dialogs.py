@@ -71,6 +71,14 @@ class Answer(NamedTuple):
     label: str
     action: Callable[[], None] = lambda: None
     on_interrupt: bool = False
+    needs_own_key: bool = False  # it does more than was asked for, so yes does not select it
+
+
+class _Buttons(ListPane):
+    def on_click(self, event: events.Click) -> None:
+        """Ignore the rest of a double click that opened this dialog."""
+        if event.chain > 1:
+            event.prevent_default()
 
 
 class ChoiceDialog(Dialog[Answer]):
@@ -112,7 +120,7 @@ class ChoiceDialog(Dialog[Answer]):
         overrides = console(self).key_overrides
         keys = [keys_of(answer.key, overrides) for answer in self._answers]
         taken = {key for of_answer in keys for key in of_answer}
-        if len(keys) > 1:
+        if len(keys) > 1 and not self._answers[1].needs_own_key:
             yes = [key for key in keys_of("dialog.yes", overrides) if key not in taken]
             keys[1] = [*keys[1][:1], *yes, *keys[1][1:]]
         return keys
@@ -135,7 +143,7 @@ class ChoiceDialog(Dialog[Answer]):
         with Vertical(id="box") as box:
             box.border_title = self.heading
             yield ListPane(id="question", focusable=False)
-            yield ListPane(selectable=True, wrap=False, id="answers")
+            yield _Buttons(selectable=True, wrap=False, opens_on_click=True, id="answers")
 
     def on_mount(self) -> None:
         """Show the question and select the default answer."""
