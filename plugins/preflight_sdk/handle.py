@@ -6,6 +6,7 @@ A file travels in one message if it fits, otherwise in chunks; see docs/plugins/
 from __future__ import annotations
 
 import os
+import re
 from binascii import a2b_base64, b2a_base64
 from io import BytesIO
 from os import fspath
@@ -20,6 +21,7 @@ from preflight_sdk.errors import (
     HandleError,
     MessageTooLarge,
     NotFound,
+    OpTimeout,
     too_large,
 )
 from preflight_sdk.protocol import COPY, FILE_ERRORS, FILES, FOLDERS, RESULTS, STREAM
@@ -110,7 +112,11 @@ class Handle:
             params["stream"] = True
             if self._index is not None:
                 params["index"] = self._index
-        wire = self._request("run_command", params, timeout)
+        try:
+            wire = self._request("run_command", params, timeout)
+        except OpTimeout as error:
+            detail = f"{_name_script(script)} had a limit of {timeout} s"
+            raise OpTimeout(f"{error}: {detail}", error.code) from None
         code = wire.get("exit_code", 0)
         if not isinstance(code, int):
             raise HandleError(f"run_command: exit_code {code!r} is not an integer")
@@ -556,3 +562,9 @@ def _decode_data(wire: dict[str, object]) -> bytes:
     except ValueError as exc:
         raise HandleError("get_file: the host's data is not base64") from exc
     raise HandleError("data in the host's response is not a string")
+
+
+def _name_script(script: str) -> str:
+    """Name a script by its first word only: arguments and assignments may hold a password."""
+    word = re.match(r"\s*([\w./:\\-]+)(\s|;|$)", script)
+    return f"the script that starts with '{word[1]}'" if word else "the script"

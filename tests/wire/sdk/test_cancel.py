@@ -133,7 +133,10 @@ def test_op_that_times_out_is_cancelled_once_and_its_late_answer_dropped(spawn: 
     host.check()
     op = host.frame()
     assert host.frame() == {"jsonrpc": "2.0", "method": "cancel", "params": {"id": op["id"]}}
-    assert host.frame()["params"] == {"line": "run_command timed out and was cancelled"}
+    assert host.frame()["params"] == {
+        "line": "run_command timed out and was cancelled: "
+        "the script that starts with 'sleep' had a limit of 0.05 s"
+    }
     second = host.frame()
     host.finish_command(op, "late")
     host.finish_command(second, "in time")
