@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+import atexit
+import io
+import itertools
+import shutil
+import tempfile
+from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
+from functools import cache
 from pathlib import Path
 
 import msgspec
+from PIL import Image
 
 from preflight.engine.queries import read_action
 from preflight.errors import Problem
@@ -27,6 +35,7 @@ from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
 from preflight.project.inventory.variable_files import Layer
 from preflight.project.rollout import RolloutOptions
+from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import Sighting
 from preflight.records.run_folders import PastRun
 from preflight.status.targets import TargetStatus
@@ -36,7 +45,7 @@ from preflight_tui.console.home import tabs
 from preflight_tui.console.home.action_browser import ActionsScreen
 from preflight_tui.console.home.model import Overview
 from preflight_tui.console.home.plugins import ProjectPluginsScreen
-from preflight_tui.console.home.preview import Extras
+from preflight_tui.console.home.preview import Extras, read_extras
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.home.validation import Finding, Report
@@ -111,7 +120,9 @@ def _run(run_id: str, minutes: int, targets: int, ok: int | None) -> KnownRun:
         mode="check" if run_id == "7f3a" else "apply",
         playbook="Set up the kiosks",
         path="site.yml",
-        targets=["kiosk"] * targets,
+        targets=[f"{group}-{n + 1:02}" for group in _GROUPS for n in range(_GROUPS[group])][
+            -targets:
+        ],
         version="",
     )
     finished = RunFinished(
@@ -219,20 +230,36 @@ _CHANGES = {
 
 
 def _extras(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Extras:
-    """Return fixed diffs, and a slide with a title bar and three tiles."""
-    height = picture[1] * 2
-    width = min(picture[0], height * 16 // 9)
-
-    def colour(x: int, y: int) -> str:
-        tile, within = divmod(x * 3 * 8 // width, 8)
-        if height * 3 // 8 <= y < height * 7 // 8 and 0 < within < 7:
-            return ("d9822b", "3d9970", "8e6bbf")[tile]
-        return "f4efe6" if y >= height // 4 else "1f3a5f"
-
-    rows = ("".join(colour(x, y) for x in range(width)) for y in range(height))
+    """Return fixed diffs with the picture."""
     pending = status.assessment.pending if status.assessment else []
     changes = {task: _CHANGES[task.name] for task in pending}
-    return Extras(changes, "1920x1080 (4m)", tuple(map(bytes.fromhex, rows)))
+    return read_extras(home, status, picture)._replace(changes=changes)
+
+
+@cache
+def _gallery() -> Gallery:
+    """Return the museum's screens: slides with a title bar and three tiles, and a black one."""
+    gallery = Gallery(Path(tempfile.mkdtemp(prefix="preflight-scene-")))
+    atexit.register(shutil.rmtree, gallery.folder, ignore_errors=True)
+    colours = itertools.cycle(("#d9822b", "#3d9970", "#8e6bbf", "#2b7bb9"))
+    for status in _museum().targets:
+        blank = "#000000" if status.verdict == "unhealthy" else ""
+        image, png = Image.new("RGB", (320, 180), blank or "#f4efe6"), io.BytesIO()
+        if not blank:
+            image.paste("#1f3a5f", (0, 0, 320, 45))
+            for left in (20, 120, 220):
+                image.paste(next(colours), (left, 68, left + 80, 158))
+        image.save(png, "PNG")
+        shot = Screenshot(
+            target=status.host.name,
+            taken_at=_ago(4),
+            width=320,
+            height=180,
+            flat_colour=blank,
+            error=status.sighting.error,
+        )
+        gallery.add(shot, png.getvalue())
+    return gallery
 
 
 def _fixed_targets() -> TargetsScreen:
@@ -242,6 +269,14 @@ def _fixed_targets() -> TargetsScreen:
 
 
 class _FixedSession(Session):
+    @property
+    def gallery(self) -> Gallery:
+        return _gallery()
+
+    async def capture(self, names: Sequence[str]) -> bool:
+        """Contact nothing."""
+        return True
+
     async def reload(self, *, force: bool = True) -> None:
         """Keep the scene."""
 
@@ -262,3 +297,4 @@ class FixedHome(ConsoleApp):
             "targets": _fixed_targets,
         }
         self.home = _FixedSession(self, self.jobs, HOME_SCENES[scene](), screens, _NOW.timestamp)
+        self.home.read_gallery()

@@ -40,6 +40,10 @@ class Shot(NamedTuple):
 SHOTS: dict[str, Shot] = {
     "home": Shot("museum", (150, 40), ("down",) * 4),
     "home-wide": Shot("museum", (160, 45), ("s", "down", "down")),
+    "home-medium": Shot("museum", (120, 35), ("down", "down")),
+    "home-wall-small": Shot("museum", SMALL, ("v",)),
+    "home-wall-medium": Shot("museum", (120, 35), ("v", "right")),
+    "home-wall-wide": Shot("museum", WIDE, ("v", "down")),
     "home-actions": Shot("museum", SMALL, ("space", "down", "space", "m")),
     "home-pick": Shot("museum", SMALL, ("2", "t", "down", "space", "down", "down", "space")),
     "home-palette": Shot("museum", SMALL, ("colon", *"site")),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentParser, Namespace
+from argparse import SUPPRESS, ArgumentParser, Namespace
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -11,7 +11,7 @@ from msgspec import structs
 from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project
-from preflight.screenshots.gallery import Gallery
+from preflight.records.gallery import Gallery
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,
@@ -38,6 +38,8 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="TIME",
         help="time limit for each target (default: 2m)",
     )
+    # The wall repeats no blocked capture, and reads the results from the gallery.
+    add("--for-wall", action="store_true", help=SUPPRESS)
     add_output_flags(parser)
 
 
@@ -55,9 +57,16 @@ def run(args: Namespace) -> int:
     with announce_new_keys(args):
         shots = run_until_signal(
             take_screenshots(
-                project, hosts, gallery, concurrency=concurrency, within_s=args.timeout
+                project,
+                hosts,
+                gallery,
+                concurrency=concurrency,
+                within_s=args.timeout,
+                retry_blocked=not args.for_wall,
             )
         )
+    if args.for_wall:
+        return 0
     if args.output == "json":
         entries = [
             structs.asdict(shot)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import shlex
 import shutil
@@ -16,6 +17,7 @@ from textual.app import App
 from preflight_tui.views.wording import pluralize
 
 _TMUX_TIMEOUT_S = 2.0
+_VIEWER_START_S = 1.0
 OSC_52_BYTES = 74_000
 """The largest OSC 52 payload that common terminals accept. Longer text goes to a file."""
 
@@ -57,6 +59,27 @@ def _copy(text: str, to_terminal: Callable[[str], None], folder: Path) -> str:
     path.touch(mode=0o600, exist_ok=True)
     path.write_text(text, encoding="utf-8")
     return f"to {path}"
+
+
+async def open_on_desktop(path: Path) -> bool:
+    """Open a file with the desktop's program for it. Return whether there is one."""
+    has_display = os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")
+    if not has_display and (sys.platform == "linux" or "SSH_CONNECTION" in os.environ):
+        return False
+    try:
+        if sys.platform == "win32":
+            os.startfile(path)
+            return True
+        argv = ["open" if sys.platform == "darwin" else "xdg-open", str(path)]
+        null = subprocess.DEVNULL
+        viewer = await asyncio.to_thread(
+            subprocess.Popen, argv, stdin=null, stdout=null, stderr=null, start_new_session=True
+        )
+        return await asyncio.to_thread(viewer.wait, _VIEWER_START_S) == 0
+    except subprocess.TimeoutExpired:
+        return True  # xdg-open may last as long as the viewer
+    except OSError:
+        return False
 
 
 def split_command(command: str) -> list[str]:

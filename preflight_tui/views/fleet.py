@@ -111,6 +111,12 @@ def format_age(timestamp: str, now: float) -> str:
     return f"{count}{unit[0]}" if count else "now"
 
 
+def picture_age(timestamp: str, now: float) -> str:
+    """Like :func:`format_age`, but count the first minute in steps of five seconds."""
+    seconds = int(now - parse_timestamp(timestamp))
+    return f"{seconds - seconds % 5}s" if 5 <= seconds < 60 else format_age(timestamp, now)
+
+
 def _ago(timestamp: str, now: float) -> str:
     count, unit = _age(timestamp, now)
     if unit == "minute":
@@ -120,6 +126,21 @@ def _ago(timestamp: str, now: float) -> str:
 
 def groups_of(status: TargetStatus) -> str:
     return plain(",".join(status.host.groups))
+
+
+def last_applied(status: TargetStatus) -> str:
+    """Return the time of the latest known apply that reached the target and was let through."""
+    for result in status.history.results:
+        if result.mode == "apply" and (result.changed or describe_outcome(result)[0] == "applied"):
+            return result.at
+    return ""
+
+
+def good_news(status: TargetStatus, now: float) -> str:
+    """Say what is known of a target that has nothing to explain."""
+    if (health := status.health) is not None and health.verdict == "healthy":
+        return f"healthy {_ago(health.at, now)}"
+    return f"checked {_ago(status.pending_at, now)}" if status.pending_at else ""
 
 
 def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> str:
@@ -142,6 +163,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
         return []
     reasons = [
         *_contact_reasons(status, now),
+        *(_failure_reasons(status, now) if _failed_before_health(status) else ()),
         *(health.reason for health in status.verdicts if health.verdict == "unhealthy"),
         *(_failure_reasons(status, now) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
@@ -169,6 +191,11 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     if limit is not None and len(reasons) > limit:
         reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]
     return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
+
+
+def _failed_before_health(status: TargetStatus) -> bool:
+    """Return whether a task has failed on an unhealthy target, which is the likely cause."""
+    return status.verdict == "unhealthy" and any(each.is_failure for each in status.uncertainties)
 
 
 def _is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
@@ -326,30 +353,50 @@ def _matches(status: TargetStatus, term: Term) -> bool:
 
 
 def summary_lines(status: TargetStatus, now: float) -> list[Parts]:
-    """Explain a target's row: its contact, last result, health, restart and pending changes."""
-    sighting, history = status.sighting, status.history
-    contact: Parts = [("not contacted yet", "muted")]
+    """Explain a target's row. Each problem is stated once, and causes come before symptoms."""
+    sighting, history, result = status.sighting, status.history, status.last_result
+    lines: list[Parts] = []
+    stated: list[str] = []
+
+    def is_new(problem: str) -> bool:
+        text = one_line(_first_line(problem))
+        if not text or any(text in other or other in text for other in stated):
+            return False
+        stated.append(text)
+        return True
+
+    if status.reachable is False and is_new(sighting.error):
+        text = f"failed {_ago(sighting.checked_at, now)}: {one_line(sighting.error)}"
+        lines.append(label("contact", [(text, "error")]))
+    for failure in (each for each in status.uncertainties if each.is_failure):
+        stated.append(describe(failure, now))
+        lines.append(label("failed", [(_with_origin(failure, status, now), "error")]))
+    for health in sorted(status.verdicts, key=lambda each: each.verdict != "unhealthy"):
+        text = one_line(health.reason) if is_new(health.reason) else ""
+        if health.verdict != "unhealthy" or not text:
+            text = ": ".join(filter(None, [health.verdict, text]))
+        source = (f" · {_ago(health.at, now)} · {plain(health.playbook)}", "muted")
+        lines.append(label("health", [(text, _VERDICT_STYLES[health.verdict]), source]))
+    for each in status.uncertainties:
+        if not (each.is_failure or _is_implied(each, status)) and is_new(describe(each, now)):
+            tasks = plain(join_truncated([*each.tasks.values()], _MAX_NAMED_TASKS))
+            tasks = "" if each.cause is Cause.FAILED else f"  {tasks}"
+            lines.append(label("to check", [(describe(each, now), ""), (tasks, "muted")]))
+    if result is not None:
+        is_explained = result.reason == Reason.UNHEALTHY or any(
+            each.is_failure and each.run_id == result.run_id for each in status.uncertainties
+        )
+        line = _result_line(status, result, now)
+        if result.message and (is_explained or not is_new(result.message)):
+            line.pop()
+        lines.append(label("last run", line))
     if status.reachable:
-        contact = [(f"reached {_ago(sighting.seen_at, now)}", "")]
-    elif sighting.checked_at:
-        contact = [
-            (f"failed {_ago(sighting.checked_at, now)}: {one_line(sighting.error)}", "error")
-        ]
-    lines = [label("contact", contact)]
-    for health in status.verdicts:
-        verdict = (health.verdict, _VERDICT_STYLES[health.verdict])
-        source = (f" {_ago(health.at, now)} · {plain(health.playbook)}", "muted")
-        reason = (f" · {one_line(health.reason)}" if health.reason else "", "")
-        lines.append(label("health", [verdict, source, reason]))
-    if status.last_result is not None:
-        lines.append(label("last run", _result_line(status, status.last_result, now)))
+        lines.append(label("contact", [(f"reached {_ago(sighting.seen_at, now)}", "")]))
+    elif status.reachable is None:
+        lines.append(label("contact", [("not contacted yet", "muted")]))
     if history.restart_cause:
         cause = f"requested {_ago(history.restart_at, now)} by {plain(history.restart_cause)}"
         lines.append(label("restart", [(cause, "accent")]))
-    for uncertainty in status.uncertainties:
-        tasks = plain(join_truncated([*uncertainty.tasks.values()], _MAX_NAMED_TASKS))
-        name, style = ("failed", "error") if uncertainty.is_failure else ("not known", "")
-        lines.append(label(name, [(describe(uncertainty, now), style), (f"  {tasks}", "muted")]))
     if status.assessment is None:
         return lines
     lines += [label("ignored", [(describe(each, now), "")]) for each in status.assessment.ignored]
@@ -366,8 +413,8 @@ def _result_line(status: TargetStatus, result: Result, now: float) -> Parts:
     changed = f"{result.changed} {status_word('changed', dry_run=result.mode == 'check')}"
     return [
         ("running", "applying") if result.run_id == status.active_run else describe_outcome(result),
-        (f" {_ago(result.at, now)} · {plain(result.playbook)} · ", "muted"),
-        (one_line(result.message) or (changed if result.changed else "no changes"), ""),
+        (f" {_ago(result.at, now)} · {plain(result.playbook)}", "muted"),
+        (" · " + (one_line(result.message) or (changed if result.changed else "no changes")), ""),
     ]
 
 

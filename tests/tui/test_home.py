@@ -20,6 +20,7 @@ from tests.support.command import preflight
 from tests.support.waiting import default_timeout
 from tests.tui.harness import open_app
 from tests.tui.terminal import ROOT
+from tests.tui.test_wall import add_screenshot
 
 CONFIG = """\
 vars: {{page: start, logins: [{{password: hunter2}}], odd: "[b]x\\e[2J"}}
@@ -49,6 +50,8 @@ def listener(tmp_path, monkeypatch):
 
 
 async def test_nothing_is_contacted_or_started_until_asked(listener):
+    add_screenshot(Path.cwd(), "here")
+    add_screenshot(Path.cwd(), "far")
     Path("plugins").mkdir()
     plugin = Path("plugins/preflight-plugin-bad")
     plugin.write_text("#!/bin/sh\ntouch started\necho no licence >&2\nexit 3\n")
@@ -56,7 +59,8 @@ async def test_nothing_is_contacted_or_started_until_asked(listener):
     shutil.copy(ROOT / "plugins/preflight-plugin-slow_probe", "plugins")
     Path("site.yml").write_text("tasks: [{name: one, module: bad}]")
     async with home() as ui:
-        await ui.press("enter", "escape", "4", "enter", "2")
+        await ui.sees("Screen", "▀")
+        await ui.press("down", "up", "m", "escape", "enter", "escape", "4", "enter", "2")
         await ui.sees("were not validated")
         await ui.press("3")
         await ui.sees("not started")
@@ -68,6 +72,14 @@ async def test_nothing_is_contacted_or_started_until_asked(listener):
         assert Path("started").exists()
         await ui.press("down", "i")
         await ui.sees("✓ ready", "protocol   2", "cancel", "seconds")
+
+
+async def test_runs_are_filtered_by_machine():
+    async with home(FixedHome("museum", Options())) as ui:
+        await ui.press("4", "slash", *"shop-02", "enter")
+        await ui.sees("Runs (2 of 3: shop-02)", "kiosks")
+        await ui.press("escape")
+        await ui.sees("Runs (3)")
 
 
 async def test_refresh_can_be_stopped_and_shows_reachability(listener):

@@ -180,11 +180,11 @@ async def test_the_preview_shows_the_diff_the_runs_and_the_screenshot():
     subprocess.run([*PYTHON, "--no-ui", "check", "site.yml"], check=True, capture_output=True)
     add_screenshot(Path.cwd(), "alpha")
     async with open_app(ConsoleApp(), (160, 45)) as ui:
-        await ui.sees("+hello alpha", "Recent runs", "1 would change", "Last screenshot", "▀▀▀")
+        await ui.sees("+hello alpha", "Recent runs", "1 would change", " Screen ", "▀▀▀")
         await ui.press("down")
         assert "hello alpha" not in ui.text
         await ui.sees("+hello beta")
-        assert "Last screenshot" not in ui.text
+        assert " Screen " not in ui.text
         await ui.press("tab", "tab", "enter")
         await ui.sees("CHECK", "▸beta")
 

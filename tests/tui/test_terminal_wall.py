@@ -35,9 +35,8 @@ def test_sees_that_a_kiosk_is_off_and_wakes_it(tmp_path):
         terminal.start(["env", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
         terminal.sees("Targets (2)")
         for key, text in (
-            ("v", "lobby 160x90"),
-            ("r", "2 failed"),
-            ("Escape", "Targets (2)"),
+            ("v", "2 offline"),
+            ("q", "Targets (2)"),
             ("W", "Switch on 2 targets?"),
             ("y", "no MAC address is known"),
         ):

@@ -1,18 +1,20 @@
 import asyncio
 import io
+import json
+from contextlib import asynccontextmanager
 from datetime import datetime
 
 import pytest
 from PIL import Image
 
-from preflight.errors import ConfigError
-from preflight.screenshots.gallery import Gallery, Screenshot
+from preflight.errors import Reason
+from preflight.records.gallery import Gallery, Screenshot
+from preflight.records.last_seen import LastSeenRecorder
+from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.wall import WallScreen
-from screenshots import shots
-from tests.tui import test_snapshots
-from tests.tui.harness import Console
+from preflight_tui.console.home.wall_schedule import Rounds
+from tests.tui.harness import open_app
 
-TARGETS = ["lobby", "cinema", "[b]shop", "tower", *(f"hall-{number}" for number in range(996))]
 MORNING = datetime(2026, 3, 2, 8, 15).astimezone().isoformat()
 
 
@@ -28,61 +30,94 @@ def add_screenshot(project, target, size=(160, 90), **fields):
 
 
 @pytest.fixture
-def project(tmp_path):
-    add_screenshot(tmp_path, "lobby")
-    add_screenshot(tmp_path, "cinema", flat_colour="#000000")
-    add_screenshot(tmp_path, "[b]shop", error="tcp refused by [::1]:22")
-    add_screenshot(tmp_path, "tower", (90, 160))
+def project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("DISPLAY", raising=False)
+    monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
+    hosts = [{"name": name, "transport": "local"} for name in ("lobby", "cinema", "shop", "tower")]
+    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
     return tmp_path
 
 
-@pytest.mark.skipif(bool(test_snapshots.MISMATCHED), reason="needs the pinned Textual and Rich")
-def test_wall_matches_snapshot(project, snap_compare):
-    async def open_wall(pilot):
-        await pilot.app.push_screen(WallScreen(project, TARGETS, None))
-        await Console(pilot.app).sees("1 flat  1 failed", "▀", "[b]shop", "FLAT")
+@asynccontextmanager
+async def wall(capture=None):
+    """Open the wall. ``ui.after`` moves its clock, and returns what was captured meanwhile."""
+    requests, now = [], 0
 
-    assert snap_compare(
-        shots.create_app(shots.SHOTS["run"]), terminal_size=(80, 24), run_before=open_wall
-    )
+    async def record(names):
+        requests.extend(names)
+        return True
+
+    async def after(seconds):
+        nonlocal now
+        now += seconds
+        await screen.tick()
+        await ui.until(lambda: not any(worker.node is screen for worker in ui.app.workers))
+        captured, requests[:] = sorted(requests), []
+        return captured
+
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        home = ui.app.home
+        home.capture, ui.after = capture or record, after
+        screen = WallScreen(home, home.chosen_names())
+        screen.clock = lambda: now
+        await ui.app.push_screen(screen)
+        await ui.sees("Screens")
+        yield ui
 
 
-async def test_captures_only_on_request_and_cancels_on_close(console, project):
-    requests, cancelled = [], []
+async def test_refreshes_while_visible_but_repeats_no_block_or_rejected_login(project):
+    add_screenshot(project, "shop", error="[b]Defender", reason=Reason.ANTIVIRUS)
+    contacts = LastSeenRecorder(project)
+    contacts.record_failure("tower", "wrong password", login_failed=True)
+    contacts.save()
+    async with wall() as ui:
+        assert await ui.after(0) == ["cinema", "lobby", "tower"]
+        await ui.sees("1 no login", "1 blocked", "[b]Defender")
+        assert await ui.after(9) == []
+        assert await ui.after(900) == ["cinema", "lobby"]
+        await ui.press("r")
+        assert await ui.after(0) == ["cinema", "lobby", "tower"]
+        await ui.press("question_mark")
+        assert await ui.after(900) == []
 
-    async def capture(targets):
-        requests.append(targets)
-        if len(requests) == 1:
-            add_screenshot(project, targets[0], flat_colour="#ffffff")
-            raise ConfigError("an error does not close the wall")
+
+async def test_problems_come_first_and_closing_cancels_the_capture(project):
+    cancelled = []
+
+    async def capture(names):
         try:
             await asyncio.Event().wait()
         finally:
             cancelled.append(True)
 
-    (project / ".preflight/screenshots/tower.png").write_text("damaged")
-    async with console([], size=(80, 24)) as ui:
-        await ui.app.push_screen(WallScreen(project, TARGETS, capture))
-        await ui.sees("lobby 160x90", "cannot show")
-        await ui.press("pagedown", "down", "left", "enter")
-        await ui.sees("9/1000", "hall-4 not captured")
-        assert requests == []
-        await ui.press("r")
-        await ui.sees("hall-4 flat colour #ffffff")
-        await ui.press("escape", "r")
-        await ui.sees("capturing")
-        await ui.press("escape")
+    async with wall(capture) as ui:
+        await ui.press("right")
+        add_screenshot(project, "tower", flat_colour="#000000")
+        await ui.sees("1 blank", "3/4")
+        assert ui.text.index("tower") < ui.text.index("lobby")
+        assert ui.app.screen.selected == "cinema"
+        await ui.press("q")
         await ui.until(lambda: cancelled)
-    assert requests == [["hall-4"], TARGETS]
 
 
-async def test_survives_extreme_images_and_terminal_sizes(console, tmp_path):
-    add_screenshot(tmp_path, "wide", (4000, 1))
-    add_screenshot(tmp_path, "tall", (1, 4000))
-    async with console([], size=(80, 24)) as ui:
-        await ui.app.push_screen(WallScreen(tmp_path, ["wide", "tall"], None))
-        await ui.sees("wide 4000x1")
+async def test_survives_extreme_images_and_terminal_sizes(project):
+    add_screenshot(project, "lobby", (4000, 1))
+    add_screenshot(project, "cinema", (1, 4000))
+    add_screenshot(project, "tower")
+    (project / ".preflight/screenshots/tower.png").write_text("damaged")
+    async with wall() as ui:
         for size in ((20, 6), (2, 2), (80, 24)):
             await ui.pilot.resize_terminal(*size)
-        await ui.press("right")
-        await ui.sees("tall 1x4000")
+        await ui.sees("cannot show")
+        await ui.press("o", "right")
+        await ui.sees("full size, from 2000,0")
+
+
+def test_a_slow_line_rests_and_hidden_screens_take_turns():
+    rounds, names = Rounds(10, {}), list(map(str, range(1000)))
+    assert rounds.begin(names, names[:6], 0) == names[:30]
+    assert rounds.begin(names, names[:6], 50) == []
+    rounds.end(60)
+    assert rounds.begin(names, names[:6], 299) == []
+    assert rounds.begin(names, names[:6], 300) == names[:6] + names[30:54]

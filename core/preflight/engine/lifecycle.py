@@ -36,6 +36,7 @@ from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.plugins.launch import RunData
 from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
+from preflight.records.gallery import Gallery
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import (
     History,
@@ -316,6 +317,9 @@ class Engine:
     def _run_config(self, state_key: bytes, recorder: StateRecorder) -> RunConfig:
         prepared, request, digests = self._prepared, self._request, Digests(state_key)
         return RunConfig(
+            gallery=None
+            if self._request.bundle
+            else Gallery.of_project(self._prepared.project.folder),
             run=RunData(
                 id=self.run_id,
                 playbook=prepared.playbook.name,

@@ -34,6 +34,7 @@ from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.model import playbook_folders
 from preflight.project.settings import Settings
 from preflight.project.templating.template import Scope, render
+from preflight.records.gallery import Gallery
 from preflight.run.context import RunContext, StateStore
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
@@ -56,6 +57,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
 
     run: RunData
     playbook: Path
+    gallery: Gallery | None
     configs: Mapping[str, Mapping[str, object]]
     settings: Settings
     discovery: Discovery
@@ -116,6 +118,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             review_keys=self.review_keys,
             digests=self.digests,
             bases=self.bases,
+            gallery=self.gallery,
             state=state,
             module_inputs=cache(
                 partial(module_inputs, discovery=self.discovery, configs=self.configs)

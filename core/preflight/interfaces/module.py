@@ -38,6 +38,7 @@ from preflight.interfaces.target import (
 )
 from preflight.interfaces.transfers import Meter, Transfers
 from preflight.project.playbook.model import resolve_source
+from preflight.records.gallery import Gallery
 
 Args = Mapping[str, object]
 Emit = Callable[[Event], None]
@@ -188,6 +189,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
     on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
+    gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     # The next two serve plugins. This one receives an item's index, message and data.
     on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None

@@ -53,7 +53,7 @@ The target needs the same tools as for [screenshots](../../guides/fleet.md#scree
 capturing another account's session needs sudo. If a capture fails,
 so does the task, and the target's health is unknown.
 
-All monitors form one frame. No picture is stored, except for a thumbnail in the record of a
+All monitors form one frame. It replaces the target's screenshot. A thumbnail is recorded in a
 [rollout](../../guides/waves.md#in-the-console).
 """
 
@@ -63,7 +63,8 @@ import asyncio
 import hashlib
 import importlib
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, NamedTuple
 
@@ -71,7 +72,7 @@ import msgspec
 from msgspec import Meta
 
 from preflight.control import bind_kill_event
-from preflight.errors import ModuleError, PreflightError, Reason, TargetError
+from preflight.errors import ConfigError, ModuleError, PreflightError, Reason, TargetError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE
@@ -136,6 +137,7 @@ class _Picture(NamedTuple):
     name: str
     size: str
     layout: Image
+    folder: Path
 
 
 class ScreenModule:
@@ -230,29 +232,28 @@ def _read_picture(name: str, path: Path) -> _Picture:
     except TargetError as exc:
         fix = "save one with 'preflight screenshot'"
         raise invalid(f"like {name!r} is not a PNG picture of a screen: {fix}") from exc
-    return _Picture(name, _size_of(image), layout_of(image))
+    return _Picture(name, _size_of(image), layout_of(image), path.resolve().parent)
 
 
 async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Picture]) -> _Frame:
     try:
         with bind_kill_event(ctx.scope.kill):
             data = await capture(ctx.target, display=display, become=ctx.become)
-        return await asyncio.to_thread(_measure, data, pictures, ctx.on_picture)
+        return await asyncio.to_thread(_measure, data, pictures, ctx)
     except PreflightError as exc:
         # As a timeout, it would be a finding about the screen.
         reason = Reason.TARGET_ERROR if exc.reason is Reason.TIMEOUT else exc.reason
         raise ModuleError(f"cannot capture the screen: {exc.message}", reason) from exc
 
 
-def _measure(
-    data: bytes, pictures: Sequence[_Picture], on_picture: Callable[[bytes], None] | None
-) -> _Frame:
+def _measure(data: bytes, pictures: Sequence[_Picture], ctx: TaskContext) -> _Frame:
     from preflight.modules.support.capture import measures
     from preflight.modules.support.capture.images import decode_image, thumbnail
 
     image = decode_image(data)
-    if on_picture is not None:
-        on_picture(thumbnail(image))
+    if ctx.on_picture is not None:
+        ctx.on_picture(thumbnail(image))
+    _keep(image, pictures, ctx)
     layout = measures.layout_of(image)
     resemblances: list[tuple[float, str]] = []
     for picture in pictures:
@@ -268,6 +269,18 @@ def _measure(
         resemblance=resemblance,
         closest=closest,
     )
+
+
+def _keep(image: Image, pictures: Sequence[_Picture], ctx: TaskContext) -> None:
+    """Make a frame the target's screenshot, unless the task compares with a screenshot."""
+    from preflight.modules.support.capture.saving import save_picture
+
+    gallery = ctx.gallery
+    if gallery is None or any(each.folder == gallery.folder.resolve() for each in pictures):
+        return
+    with suppress(OSError, ConfigError):  # a full disk here says nothing about the screen
+        gallery.create()
+        save_picture(gallery, ctx.target.name, image)
 
 
 def _size_of(image: Image) -> str:

@@ -21,6 +21,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import Result
 from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
+from preflight.records.gallery import Gallery
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
@@ -122,6 +123,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     """Keys for fingerprints that involve secrets. New fingerprints use the first."""
     digests: Digests | None = None
     bases: BasisDigests | None = None
+    gallery: Gallery | None = None
     state: StateStore | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (

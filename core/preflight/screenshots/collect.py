@@ -3,28 +3,32 @@
 from __future__ import annotations
 
 import asyncio
-import io
 from collections.abc import Sequence
-from datetime import UTC, datetime
 
 from preflight.engine.queries import connect, mask_credentials
-from preflight.errors import PreflightError
+from preflight.errors import PreflightError, Reason
 from preflight.events.masking import truncate
 from preflight.interfaces.target import Become
 from preflight.modules.support.capture import capture
 from preflight.modules.support.capture.images import decode_image
-from preflight.modules.support.capture.measures import blank_colour
+from preflight.modules.support.capture.saving import save_picture
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
+from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import LastSeenRecorder
-from preflight.screenshots.gallery import Gallery, Screenshot
 from preflight.system.cancellation import unwrap_exception_group
 
 _MAX_ERROR_CHARS = 500
 
 
 async def take_screenshots(
-    project: Project, hosts: Sequence[Host], gallery: Gallery, *, concurrency: int, within_s: float
+    project: Project,
+    hosts: Sequence[Host],
+    gallery: Gallery,
+    *,
+    concurrency: int,
+    within_s: float,
+    retry_blocked: bool = True,
 ) -> list[Screenshot]:
     """Capture each host within ``within_s``, and save each result as it arrives."""
     gallery.create()
@@ -39,14 +43,18 @@ async def take_screenshots(
             try:
                 limit = asyncio.timeout(within_s)
                 async with limit, connect(host, last_seen, limit) as target:
-                    data = await capture(target, display=display, become=become, retry_blocked=True)
+                    data = await capture(
+                        target, display=display, become=become, retry_blocked=retry_blocked
+                    )
                 async with saving:
                     return await asyncio.to_thread(_save, gallery, host.name, data)
             except PreflightError as exc:
+                reason = exc.reason
                 error = truncate(mask_credentials(exc.message, host), _MAX_ERROR_CHARS)
             except TimeoutError:
+                reason = Reason.TIMEOUT
                 error = f"no screenshot within {within_s:g} s: increase --timeout on a slow link"
-        failure = Screenshot(target=host.name, taken_at=_now(), error=" ".join(error.split()))
+        failure = Screenshot(target=host.name, reason=reason, error=" ".join(error.split()))
         await asyncio.to_thread(gallery.add, failure, b"")
         return failure
 
@@ -60,19 +68,4 @@ async def take_screenshots(
 
 
 def _save(gallery: Gallery, target: str, data: bytes) -> Screenshot:
-    image = decode_image(data)
-    png = io.BytesIO()
-    image.save(png, "PNG", compress_level=3)
-    shot = Screenshot(
-        target=target,
-        taken_at=_now(),
-        width=image.width,
-        height=image.height,
-        flat_colour=blank_colour(image),
-    )
-    gallery.add(shot, png.getvalue())
-    return shot
-
-
-def _now() -> str:
-    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return save_picture(gallery, target, decode_image(data))

@@ -29,6 +29,7 @@ class Choices(msgspec.Struct):
     """The operator's selections. Tags and variables are by playbook."""
 
     query: str = ""
+    runs_query: str = ""
     marked: set[str] = set()
     worst_first: bool = True
     cursors: dict[str, str] = {}

@@ -22,35 +22,32 @@ from preflight_tui.views import fleet
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.own_scripts import describe_file
 from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.sanitize import plain
 
 _SETTLE_S = 0.08  # moving through the list reads no files
 _MAX_DIFF_LINES = 300
 _MAX_RUNS = 5
+_SMALL_PICTURE = (20, 6)  # below the list
 
 
 class Extras(NamedTuple):
-    """What has to be read from files. ``caption`` is empty without a screenshot."""
+    """What has to be read from files."""
 
     changes: dict[PendingTask, list[Change]] = {}  # noqa: RUF012  # never modified
-    caption: str = ""
     pixels: Pixels = ()
 
 
 def read_extras(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Extras:
     """Read a target's pending diffs, and its screenshot for an area of ``picture`` cells."""
-    from preflight.screenshots.gallery import Gallery  # not needed for the first paint
-
-    changes, gallery = pending_changes(home.folder, status), Gallery.of_project(home.folder)
-    shot = gallery.read().get(status.host.name) if all(picture) else None
-    if shot is None:
-        return Extras(changes)
     pixels: Pixels = ()
-    if not shot.error and not home.app.options.ascii and "NO_COLOR" not in os.environ:
+    if (
+        not home.app.options.ascii
+        and "NO_COLOR" not in os.environ
+        and status.host.name in home.shots
+    ):
         with suppress(ImportError, OSError, SyntaxError, ValueError):  # a bundle has no Pillow
-            pixels = read_pixels(gallery.image_path(status.host.name), *picture)
-    age = fleet.format_age(shot.taken_at, home.now())
-    return Extras(changes, f"{one_line(shot.summary)} ({age})", pixels)
+            pixels = read_pixels(home.gallery.image_path(status.host.name), *picture)
+    return Extras(pending_changes(home.folder, status), pixels)
 
 
 class Preview(Vertical):
@@ -59,6 +56,7 @@ class Preview(Vertical):
     DEFAULT_CSS = """
     Preview #history { height: auto; }
     Preview #history, Preview Picture { display: none; }
+    Preview.-below Picture { dock: right; width: 22; min-height: 100%; }
     """
 
     def __init__(self, detail: ListPane) -> None:
@@ -72,7 +70,7 @@ class Preview(Vertical):
         self._read_for: object = None
 
     def compose(self) -> ComposeResult:
-        yield from (self._detail, self._history, self._picture)
+        yield from (self._picture, self._detail, self._history)
 
     def run_at(self, line: int) -> Result | None:
         """Return the run on a line of the history."""
@@ -87,12 +85,14 @@ class Preview(Vertical):
         self._detail.show([[(message, "muted")]])
 
     def show(self, home: Session, status: TargetStatus, side_width: int) -> None:
-        """Show a target. Its runs and screen appear only beside the list, in ``side_width``."""
+        """Show a target. Its runs appear only beside the list, in ``side_width``."""
         previous, self._status = self._status, status
         if previous is None or previous.host.name != status.host.name:
-            self._extras = Extras()
+            # An empty frame of the same size keeps the text still until the picture is read.
+            self._extras = Extras(pixels=(b"",) * len(self._extras.pixels))
             self._detail.action_edge(-1)
-        picture = (max(0, side_width - 2), home.app.size.height // 4)
+        picture = (side_width - 2, home.app.size.height * 3 // 10) if side_width else _SMALL_PICTURE
+        self.set_class(not side_width, "-below")
         if self._read_for != (status, picture, home.gallery_version):
             self._read_for = status, picture, home.gallery_version
 
@@ -111,8 +111,11 @@ class Preview(Vertical):
         self._history.display = bool(side_width and results)
         self._history.frame("Recent runs")
         self._history.show([_run_line(status, result, now) for result in results])
-        self._picture.display = bool(side_width and extras.caption)
-        self._picture.frame("Last screenshot", extras.caption)
+        shot = home.shots.get(status.host.name)
+        self._picture.display = bool(shot and extras.pixels)
+        if shot:
+            age = fleet.format_age(shot.taken_at, now)
+            self._picture.frame("Screen", f"blank · {age}" if shot.flat_colour else age)
         self._picture.show(extras.pixels)
 
 

@@ -5,29 +5,70 @@ from __future__ import annotations
 from pathlib import Path
 from typing import ClassVar
 
+from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home.base import HomeScreen
-from preflight_tui.console.screens.runs import HEADING, run_line
+from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.screens.dialogs import Prompt
+from preflight_tui.console.screens.runs import heading, run_line
+from preflight_tui.views import fleet
+from preflight_tui.views.sanitize import plain
+
+
+def _ran_on(known: KnownRun, names: set[str]) -> bool:
+    return known.run.started is not None and not names.isdisjoint(known.run.started.targets)
 
 
 class ProjectRunsScreen(HomeScreen):
     """Lists the runs that were recorded in the project or started from it."""
 
     TAB = "runs"
-    HINTS: ClassVar = {"nav.open": "open", "home.last_run": "last run"}
+    BINDINGS = bindings("runs")
+    HINTS: ClassVar = {
+        "nav.open": "open",
+        "home.find": "filter by machine",
+        "home.last_run": "last run",
+    }
     DEFAULT_CSS = """
     ProjectRunsScreen #list { height: 1fr; max-height: 100%; }
     ProjectRunsScreen #detail { display: none; }
     """
 
     def show_list(self) -> None:
-        runs = sorted(self.home.overview.runs, key=lambda known: not known.is_live)
-        lines = [run_line(known, is_open=False, zone=self.home.app.options.zone) for known in runs]
-        empty = f"No runs yet. Press {self.key('home.playbooks')} to start one."
-        self.list_pane.frame(f"Runs ({len(runs)})")
+        home, query = self.home, self.home.choices.runs_query
+        runs = sorted(home.overview.runs, key=lambda known: not known.is_live)
+        count, empty = (
+            str(len(runs)),
+            f"No runs yet. Press {self.key('home.playbooks')} to start one.",
+        )
+        names = self._matching_names(query) if query else set[str]()
+        if query:
+            runs = [known for known in runs if _ran_on(known, names)]
+            count = f"{len(runs)} of {count}: {plain(query)}"
+            empty = f"No run on such a machine. {self.key('nav.back')} clears the filter."
+        zone, width = home.app.options.zone, home.app.size.width
+        lines = [
+            run_line(each, is_open=False, zone=zone, width=width, first=names) for each in runs
+        ]
+        self.list_pane.frame(f"Runs ({count})")
         self.set_rows(
             [str(known.run.folder) for known in runs],
-            [HEADING, *lines] if runs else [[(empty, "muted")]],
+            [heading(width), *lines] if runs else [[(empty, "muted")]],
         )
+
+    def _matching_names(self, query: str) -> set[str]:
+        """A whole name means that machine alone, even if it has left the inventory."""
+        names = {status.host.name for status in fleet.matching(self.home.overview.targets, query)}
+        return names if names and query not in names else {query}
+
+    def action_filter_targets(self) -> None:
+        """Prompt for machines, and list their runs while the operator types."""
+
+        def apply(text: str | None) -> None:
+            self.home.choices.runs_query = (text or "").strip()
+            self.show()
+
+        prompt = Prompt("runs on", "a name or group:NAME", self.home.choices.runs_query, apply)
+        self.home.app.push_screen(prompt, apply)
 
     def on_list_pane_opened(self) -> None:
         if self.selected:

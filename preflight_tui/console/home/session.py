@@ -29,6 +29,7 @@ from preflight.events import TaskSource
 from preflight.history.findings import Assessment
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import host_selector
+from preflight.records.gallery import Gallery, Screenshot
 from preflight.status.assessment_process import assess_in_child
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.actions.jobs import Jobs
@@ -68,6 +69,7 @@ class Session:
         self.now = now
         self.gallery_version = 0
         """A number that changes when screenshots were captured."""
+        self.shots: dict[str, Screenshot] = {}
         self.reports: dict[str, Report] = {}
         """The validation results by playbook path."""
         # A run that has ended since it was loaded must count as a change.
@@ -90,6 +92,26 @@ class Session:
     def folder(self) -> Path:
         """The project's root."""
         return self.overview.project.folder
+
+    @property
+    def gallery(self) -> Gallery:
+        return Gallery.of_project(self.folder)
+
+    def read_gallery(self) -> bool:
+        """Bring ``shots`` up to date, and return whether anything was captured meanwhile."""
+        version = self.gallery.version()
+        if version == self.gallery_version:
+            return False
+        self.gallery_version, self.shots = version, self.gallery.read()
+        return True
+
+    async def capture(self, names: Sequence[str]) -> bool:
+        """Capture screens into the gallery. Return whether the command could try."""
+        result = await self.jobs.run_command(["screenshot", "--for-wall", *self.target_args(names)])
+        if result.code:
+            self.jobs.show_failure("The screens were not captured", result)
+        await asyncio.shield(self.reload(force=False))  # the wall may close meanwhile
+        return not result.code
 
     def enter(self) -> BaseScreen:
         """Return the screen to display, and bring it up to date in the background."""
@@ -149,6 +171,8 @@ class Session:
         """Stop background work, return to the targets, or clear the filter and then the marks."""
         if self.jobs.activities:
             self.jobs.stop(*self.jobs.activities)
+        elif self._tab == "runs" and self.choices.runs_query:
+            self.choices.runs_query = ""
         elif self._tab != "targets":
             self._tab = "targets"
         elif self.choices.query:
@@ -209,6 +233,8 @@ class Session:
     async def reload(self, *, force: bool = True) -> None:
         """Read the project again; without ``force``, only if its files changed."""
         async with self._reloading:
+            if self.read_gallery():
+                self.redraw()
             versions = self.overview.source_version(), self.overview.status_version()
             has_changed = versions != (self._source_version, self._status_version)
             if not (force or has_changed or self.overview.lacks_results):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from importlib.util import find_spec
 from typing import ClassVar
 
@@ -29,7 +29,7 @@ from preflight_tui.views.wording import pluralize
 _FILTER_HINT = "offline, failed, pending, group:NAME, os:NAME, a name; !word"
 _MARGIN = 5  # the borders, the cursor and a space
 _SIDE_BY_SIDE_WIDTH = 120
-_PREVIEW_SHARE = 0.4
+_PREVIEW_SHARE = 0.37
 
 
 class TargetsScreen(HomeScreen):
@@ -53,7 +53,7 @@ class TargetsScreen(HomeScreen):
         "home.edit": "edit",
     }
     DEFAULT_CSS = """
-    TargetsScreen #list { max-height: 75%; }
+    TargetsScreen #list { max-height: 62%; }
     TargetsScreen Preview { height: 1fr; }
     TargetsScreen.-beside #body { layout: horizontal; }
     TargetsScreen.-beside #list { height: 100%; max-height: 100%; }
@@ -90,7 +90,10 @@ class TargetsScreen(HomeScreen):
         def line(at: int) -> Parts:
             if not at:
                 return table.heading()
-            return table.row(targets[at - 1], now, is_marked=names[at - 1] in choices.marked)
+            name = names[at - 1]
+            return table.row(
+                targets[at - 1], now, home.shots.get(name), is_marked=name in choices.marked
+            )
 
         if self._is_first_load and names and self.list_pane.selected == 1:
             choices.cursors[self.TAB] = choices.cursors.get(self.TAB) or names[0]  # stay on top
@@ -261,14 +264,8 @@ class TargetsScreen(HomeScreen):
             return
         from preflight_tui.console.home.wall import WallScreen  # slow import
 
-        async def capture(names: Sequence[str]) -> None:
-            result = await home.jobs.run_command(["screenshot", *home.target_args(names)])
-            home.gallery_version += 1
-            if result.code not in (0, 1):  # the wall shows the failures of single targets
-                home.jobs.show_failure("The screens were not captured", result)
-
         if chosen := home.chosen_names():
-            home.app.push_screen(WallScreen(home.folder, chosen, capture))
+            home.app.push_screen(WallScreen(home, chosen))
 
     def action_wake(self) -> None:
         """Ask, then send Wake-on-LAN to the chosen targets."""

@@ -1,256 +1,310 @@
-"""The wall of thumbnails that shows what the targets display."""
+"""The wall of thumbnails that shows what the targets display.
+
+The wall draws the project's gallery, whoever fills it. While it is the top screen, it also runs
+``preflight screenshot`` for the targets that :mod:`.wall_schedule` finds due.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import os
-import sys
+import math
 import time
-from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
-from functools import lru_cache
-from importlib import import_module
-from pathlib import Path
+from collections import Counter
+from collections.abc import Sequence
 from typing import ClassVar
 
-from PIL import Image
+from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
-from textual.containers import Container, Grid
-from textual.content import Content
-from textual.widget import Widget
-from textual.widgets import Static
+from textual.containers import Grid
 
-from preflight.errors import ConfigError, PreflightError
-from preflight.screenshots.gallery import Gallery, Screenshot
-from preflight.system.terminal import flush_input
-from preflight_tui.console.interface import Console, console
+from preflight.status.targets import TargetStatus
+from preflight_tui.console.external import open_on_desktop
+from preflight_tui.console.home.session import Session
+from preflight_tui.console.home.wall_schedule import Rounds
+from preflight_tui.console.home.wall_tile import Box, Condition, Tile, condition_of
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
 from preflight_tui.console.panes.bars import Bar, KeyBar
+from preflight_tui.console.panes.base import fit
 from preflight_tui.console.screens.dialogs import Dialog
-from preflight_tui.views.clock import parse_timestamp
-from preflight_tui.views.parts import Parts
+from preflight_tui.views import fleet
+from preflight_tui.views.parts import Item, Parts
 from preflight_tui.views.sanitize import one_line, plain
 
-Capture = Callable[[Sequence[str]], Awaitable[object]]
-"""Captures the named targets into the project's gallery."""
-
-_MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 22, 8
+_MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
+_COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
-_THUMBNAIL_PIXELS, _ENLARGED_PIXELS = 640, 1920
-_POLL_S = 1.0
-_LATE_REPLY_S = 0.5
+_PIXELS_PER_COLUMN = 16
+_TICK_S = 1.0
+_REST_S, _FAILING_REST_S = 10.0, 30.0
 
 
 class WallScreen(Dialog[None]):
-    """Shows the saved screenshots a page at a time, and captures new ones on request."""
+    """Shows the screens a page at a time, problems first, and keeps them current."""
 
     BINDINGS: ClassVar[list[BindingType]] = bindings("wall")
     DEFAULT_CSS = """
     WallScreen { background: $background; }
     WallScreen Grid { height: 1fr; }
-    WallScreen .tile {
-        border: round $frame;
-        border-title-color: $foreground;
-        border-subtitle-color: $quiet;
-        align: center middle;
-    }
-    WallScreen .tile.flat { border: heavy $warning; border-subtitle-color: $warning; }
-    WallScreen .tile.selected { border: heavy $primary; border-title-style: bold reverse; }
-    WallScreen.-ascii .tile { border: ascii $frame; }
-    WallScreen .tile.failed { border-subtitle-color: $error; }
-    WallScreen .picture { width: auto; height: auto; }
-    WallScreen Static { color: $quiet; text-align: center; }
     """
 
-    def __init__(self, project: Path, targets: Sequence[str], capture: Capture) -> None:
+    def __init__(self, home: Session, targets: Sequence[str]) -> None:
         super().__init__()
-        self._gallery = Gallery.of_project(project)
-        self._targets = targets
-        self._capture = capture
-        self._shots = self._gallery.read()
-        self._cursor = 0
+        self.clock = time.monotonic
+        self._home = home
+        self._wanted = targets
+        self._targets: dict[str, TargetStatus] = {}
+        self._conditions: dict[str, Condition] = {}
+        self._order: list[str] = []
+        self._chosen = ""  # until the operator chooses, the worst is selected
         self._enlarged = False
-        self._capturing = False
-        self._drawn: object = None
+        self._part: Box | None = None  # what fits of a picture at full size
+        self._tried_at: dict[str, float] = {}
+        # Machines that fail have their own rounds, so that their timeouts delay no other.
+        self._working = Rounds(_REST_S, self._tried_at)
+        self._failing = Rounds(_FAILING_REST_S, self._tried_at)
+        self._is_paused = False
+        self._laid_out: object = None
+        self._drawing = asyncio.Lock()
 
     def compose(self) -> ComposeResult:
         """Create the grid and its bars."""
         yield Bar(id="title")
         yield Grid()
         yield Bar(id="summary")
-        if console(self).tip is not None:
+        if self._home.app.tip is not None:
             yield Bar(id="tip")
         yield KeyBar()
 
     @property
     def statuses(self) -> list[str]:
         """The status of each captured screen."""
-        return [self._shots[name].status for name in self._targets if name in self._shots]
+        shots = self._home.shots
+        return [shots[name].status for name in self._order if name in shots]
+
+    @property
+    def selected(self) -> str:
+        """The name of the selected target."""
+        return self._chosen if self._chosen in self._targets else next(iter(self._order), "")
 
     def hints(self) -> list[Key]:
-        return [*hints(["wall"]), by_id("help")]
+        keys = [key for key in hints(["wall"]) if not (self._enlarged and key.id == "wall.enlarge")]
+        return [*keys, by_id("help")]
+
+    def on_mount(self) -> None:
+        self.set_interval(_TICK_S, lambda: self.call_later(self.tick))
 
     async def on_resize(self) -> None:
         """Fit the page to the terminal. This also draws the first page."""
+        await self.tick()
+
+    async def tick(self) -> None:
+        """Draw what is known, and start the captures that are due."""
+        if not self.is_active:
+            return
+        home = self._home
+        home.read_gallery()
+        self._targets = {status.host.name: status for status in home.statuses(self._wanted)}
+        if not self._targets:  # they have left the inventory
+            self.dismiss()
+            return
+        self._conditions = {
+            name: condition_of(status, home.shots.get(name))
+            for name, status in self._targets.items()
+        }
+        self._order = sorted(self._targets, key=lambda name: self._conditions[name].rank)
+        if not self._is_paused:
+            self._start_captures()
         await self._show()
 
+    def _start_captures(self) -> None:
+        candidates: dict[Rounds, list[str]] = {self._working: [], self._failing: []}
+        busy = self._busy
+        for name, status in self._targets.items():
+            shot = self._home.shots.get(name)
+            if name in busy or (shot and shot.is_blocked):
+                continue
+            if name in self._tried_at and self._was_refused(status):
+                continue  # more attempts could lock the account
+            is_failing = status.reachable is False or (shot and shot.error)
+            candidates[self._failing if is_failing else self._working].append(name)
+        for rounds, names in candidates.items():
+            if rounds.begin(names, self._page(), self.clock()):
+                self.run_worker(self._capture(rounds))
+
+    @property
+    def _busy(self) -> set[str]:
+        return {*self._working.running, *self._failing.running}
+
+    def _was_refused(self, status: TargetStatus) -> bool:
+        shot = self._home.shots.get(status.host.name)
+        return status.contact == "no_login" or bool(shot and shot.reason.startswith("sudo"))
+
+    async def _capture(self, rounds: Rounds) -> None:
+        home = self._home
+        self._is_paused |= not await home.capture(rounds.running)
+        if any(map(self._was_refused, home.statuses(rounds.running))):
+            home.jobs.answers.clear()  # one of them may have been mistyped
+        rounds.end(self.clock())
+        self.call_later(self.tick)
+
+    async def on_mouse_down(self, event: events.MouseDown) -> None:
+        """Select a tile, or enlarge the selected one."""
+        for name, tile in zip(self._page(), self.query(Tile), strict=False):
+            if event.screen_offset in tile.region:
+                was_selected, self._chosen = name == self.selected, name
+                await (self.action_enlarge() if was_selected else self._show())
+                return
+
     async def action_left(self) -> None:
-        """Select the previous target."""
-        await self._move(-1)
+        await self._move(-1, 0)
 
     async def action_right(self) -> None:
-        """Select the next target."""
-        await self._move(1)
+        await self._move(1, 0)
 
     async def action_up(self) -> None:
-        """Select the target above."""
-        await self._move(-self._page_shape()[0])
+        await self._move(0, -1)
 
     async def action_down(self) -> None:
-        """Select the target below."""
-        await self._move(self._page_shape()[0])
+        await self._move(0, 1)
 
     async def action_page(self, direction: int) -> None:
-        columns, rows = self._page_shape()
-        await self._move(direction * columns * rows)
+        await self._move(0, direction * self._page_shape()[1])
 
     async def action_enlarge(self) -> None:
         """Switch between the wall and the selected screen alone."""
-        self._enlarged = not self._enlarged
+        self._chosen, self._enlarged, self._part = self.selected, not self._enlarged, None
         await self._show()
+
+    async def action_full_size(self) -> None:
+        """Open the picture in the desktop's viewer, or else pixel for pixel in the terminal."""
+        self._chosen = self.selected
+        shot = self._home.shots.get(self.selected)
+        if shot is None or shot.error:
+            self.notify("There is no picture to open.")
+        elif self._part:
+            self._part = None
+        elif await open_on_desktop(self._home.gallery.image_path(self.selected)):
+            self.notify("Opened in your picture viewer.", timeout=2)
+        else:
+            self._look_at(shot.width // 2, shot.height // 2)
+        await self._show()
+
+    def _look_at(self, x: int, y: int) -> None:
+        """Show the part of the picture around a pixel."""
+        shot = self._home.shots.get(self.selected)
+        if shot is not None:
+            width = max(1, min(shot.width, self.size.width - 2))
+            height = max(1, min(shot.height, (self._grid_height - 2) * 2))
+            left = max(0, min(x - width // 2, shot.width - width))
+            top = max(0, min(y - height // 2, shot.height - height))
+            self._part = left, top, left + width, top + height
 
     async def action_back(self) -> None:
         """Return to the wall, or close it, which cancels any capture."""
-        if self._enlarged:
+        if self._part:
+            self._part = None
+            await self._show()
+        elif self._enlarged:
             await self.action_enlarge()
         else:
             self.dismiss()
 
     async def action_capture(self) -> None:
-        """Capture all of the wall's targets, or only the enlarged one."""
-        if not self._capturing:
-            self._capturing = True
-            targets = [self._targets[self._cursor]] if self._enlarged else self._targets
-            self.run_worker(self._run_capture(targets))
-            await self._show()
+        """Capture without waiting: the enlarged screen, or else all, the visible ones first."""
+        self._is_paused = False
+        for name in self._page() if self._enlarged else self._order:
+            self._tried_at.pop(name, None)
+        await self.tick()
 
-    async def _run_capture(self, targets: Sequence[str]) -> None:
-        poll = self.set_interval(_POLL_S, lambda: self.call_later(self._reload))
-        try:
-            await self._capture(targets)
-        except (ConfigError, PreflightError, OSError) as exc:
-            self.notify(one_line(str(exc)), severity="error")
-        finally:
-            poll.stop()
-            self._capturing = False
-        self.call_later(self._reload)
-
-    async def _reload(self) -> None:
-        self._shots = self._gallery.read()
-        await self._show()
-
-    async def _move(self, distance: int) -> None:
-        self._cursor = max(0, min(self._cursor + distance, len(self._targets) - 1))
+    async def _move(self, across: int, down: int) -> None:
+        if self._part:
+            left, top, right, bottom = self._part
+            x, y = left + right + across * (right - left), top + bottom + down * (bottom - top)
+            self._look_at(x // 2, y // 2)
+        elif self._order:
+            index = self._order.index(self.selected) + across + down * self._page_shape()[0]
+            self._chosen = self._order[max(0, min(index, len(self._order) - 1))]
         await self._show()
 
     @property
     def _grid_height(self) -> int:
-        return self.size.height - _BAR_LINES - (0 if console(self).tip is None else 1)
+        return self.size.height - _BAR_LINES - (0 if self._home.app.tip is None else 1)
 
     def _page_shape(self) -> tuple[int, int]:
-        """Return the columns and rows of a page. Few targets get large tiles."""
-        count = 1 if self._enlarged else len(self._targets)
-        max_columns = max(1, self.size.width // _MIN_TILE_WIDTH)
-        max_rows = max(1, self._grid_height // _MIN_TILE_HEIGHT)
-        for columns in range(1, max_columns + 1):
-            rows = min(columns, max_rows)
-            if columns * rows >= count:
-                return columns, rows
-        return max_columns, max_rows
+        """Return the columns and rows that give the largest pictures, or else the most."""
+        count = 1 if self._enlarged or self._part else max(1, len(self._order))
+        width, height = self.size.width, self._grid_height
+        most = max(1, width // _MIN_TILE_WIDTH), max(1, height // _MIN_TILE_HEIGHT)
+        shapes = [(columns, math.ceil(count / columns)) for columns in range(1, most[0] + 1)]
+
+        def picture_width(shape: tuple[int, int]) -> float:
+            return min(width // shape[0] - 2, (height // shape[1] - 2) * _COLUMNS_PER_LINE)
+
+        return max((each for each in shapes if each[1] <= most[1]), key=picture_width, default=most)
+
+    def _page(self) -> list[str]:
+        size = math.prod(self._page_shape())
+        first = self._order.index(self.selected) // size * size if self._order else 0
+        return self._order[first : first + size]
 
     async def _show(self) -> None:
-        columns, rows = self._page_shape()
-        first = self._cursor - self._cursor % (columns * rows)
-        page = self._targets[first : first + columns * rows]
-        content = (columns, rows, page, [self._shots.get(target) for target in page])
-        grid = self.query_one(Grid)
-        grid.styles.grid_rows = str(max(1, self._grid_height // rows))  # all of one height
-        if content != self._drawn:
-            self._drawn = content
-            pixels = _ENLARGED_PIXELS if columns == 1 else _THUMBNAIL_PIXELS
-            tiles = [await self._tile(target, pixels) for target in page]
-            async with grid.batch():
-                await grid.remove_children()
-                grid.styles.grid_size_columns, grid.styles.grid_size_rows = columns, rows
-                await grid.mount_all(tiles)
-        for index, tile in enumerate(grid.children, first):
-            tile.set_class(index == self._cursor, "selected")
-        self._show_bars()
+        async with self._drawing:
+            (columns, rows), page, grid = self._page_shape(), self._page(), self.query_one(Grid)
+            if not page:
+                return
+            width = max(1, self.size.width // columns)
+            layout = columns, rows, len(page), self.size
+            if layout != self._laid_out:
+                self._laid_out = layout
+                async with grid.batch():
+                    await grid.remove_children()
+                    grid.styles.grid_rows = str(max(1, self._grid_height // rows))
+                    grid.styles.grid_size_columns, grid.styles.grid_size_rows = columns, rows
+                    await grid.mount_all(Tile() for _ in page)
+            self._show_bars()
+            tiles = zip(grid.query(Tile), page, strict=False)
+            await asyncio.gather(*(self._show_tile(tile, name, width) for tile, name in tiles))
 
-    async def _tile(self, target: str, pixels: int) -> Widget:
-        shot = self._shots.get(target)
-        body: Widget = Static(one_line(shot.error) if shot else "not captured", markup=False)
-        if shot and not shot.error:
-            try:
-                path = self._gallery.image_path(target)
-                image = await asyncio.to_thread(_thumbnail, path, path.stat().st_mtime_ns, pixels)
-                body = _picture(console(self), image).add_class("picture")
-            except (OSError, SyntaxError, ValueError):
-                body = Static("cannot show the image: capture it again")
-        tile = Container(body, classes=f"tile {shot.status if shot else ''}")
-        tile.border_title = Content(plain(target))
-        if shot:
-            flag = "" if shot.status == "ok" else f"{shot.status.upper()} "
-            tile.border_subtitle = flag + _local_time(shot)
-        return tile
+    async def _show_tile(self, tile: Tile, name: str, width: int) -> None:
+        shot, age = self._home.shots.get(name), ""
+        if shot is None:
+            await tile.show("capturing..." if name in self._busy else "not captured")
+        elif shot.error:
+            await tile.show(one_line(shot.error))
+        else:
+            path = self._home.gallery.image_path(name)
+            await tile.show_file(path, width * _PIXELS_PER_COLUMN, self._part)
+            age = fleet.picture_age(shot.taken_at, self._home.now())
+        tile.label(name, self._conditions[name], age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:
-        title: Parts = [(" Screens ", "bold"), (f" {self._cursor + 1}/{len(self._targets)}", "")]
-        for status, style in (("flat", "warning"), ("failed", "error")):
-            if count := self.statuses.count(status):
-                title.append((f"  {count} {status}", style))
-        if self._capturing:
-            title.append(("  capturing…", "checking"))
-        self.query_one("#title", Bar).show(0, title)
-        target = self._targets[self._cursor]
-        summary = self._shots[target].summary if target in self._shots else "not captured"
-        line: Parts = [(f" {plain(target)} ", "bold"), (plain(summary), "")]
-        self.query_one("#summary", Bar).show(0, line)
-        if (tip := console(self).tip) is not None:
+        place = f"{self._order.index(self.selected) + 1}/{len(self._order)}"
+        title = [Item([(" Screens ", "brand")]), Item([(place, "bold")])]
+        counts = Counter(self._conditions[name] for name in self._order)
+        title += [
+            Item([(f"{n} {each.word}", each.style)], each.rank + 1) for each, n in counts.items()
+        ]
+        notes = [Item([("capturing…", "checking") if self._busy else ("live", "muted")])]
+        if self._is_paused:
+            notes = [Item([("paused until you refresh", "warning")])]
+        if hidden := len(self._order) - 1 - self._order.index(self._page()[-1]):
+            notes.insert(0, Item([(f"{hidden} more ↓", "")], 1))
+        self.query_one("#title", Bar).show(0, fit(title, notes, self.size.width, "  "))
+        self.query_one("#summary", Bar).show(0, self._summary())
+        if (tip := self._home.app.tip) is not None:
             self.query_one("#tip", Bar).show(0, tip())
         self.query_one(KeyBar).show_keys(self.hints())
 
-
-def _local_time(shot: Screenshot) -> str:
-    taken = time.localtime(parse_timestamp(shot.taken_at))
-    is_today = taken[:3] == time.localtime()[:3]
-    return time.strftime("%H:%M" if is_today else "%b %d %H:%M", taken)
-
-
-@lru_cache(maxsize=48)
-def _thumbnail(path: Path, _modified_ns: int, pixels: int) -> Image.Image:
-    with Image.open(path, formats=["PNG"]) as image:
-        image.thumbnail((pixels, pixels))
-        return image.convert("RGB")
-
-
-def _detect_graphics(app: Console) -> None:
-    """Import textual-image, which queries the terminal, while Textual is not reading input."""
-    with app.suspend():
-        with suppress(ValueError):  # a key press garbled the reply; the next import asks again
-            import_module("textual_image.widget")
-        if "SSH_CONNECTION" in os.environ:  # a late reply would act as key presses
-            time.sleep(_LATE_REPLY_S)
-        flush_input()
-
-
-def _picture(app: Console, image: Image.Image) -> Widget:
-    """Return a widget that draws with Sixel, Kitty graphics, half blocks or shades."""
-    if "textual_image.widget" not in sys.modules and not app.is_headless:
-        _detect_graphics(app)
-    from textual_image import widget
-
-    if "NO_COLOR" in os.environ or app.options.ascii:
-        return widget.UnicodeImage(image)
-    return (widget.HalfcellImage if app.is_headless else widget.Image)(image)
+    def _summary(self) -> Parts:
+        home, name = self._home, self.selected
+        shot, status = home.shots.get(name), self._targets[name]
+        facts = [fleet.reason_for(status, home.now())]
+        if shot and (shot.error or shot.flat_colour or not any(facts)):
+            facts.append(f"blank ({shot.flat_colour})" if shot.flat_colour else shot.summary)
+        if self._part:
+            file = home.gallery.image_path(name)
+            facts = [f"full size, from {self._part[0]},{self._part[1]}", str(file)]
+        text = " · ".join(dict.fromkeys(one_line(fact) for fact in facts if fact))
+        items = [Item([(f" {plain(name)}", "bold")]), Item([(text, "")], elastic=True)]
+        return fit(items, [], self.size.width, " ")

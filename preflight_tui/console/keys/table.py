@@ -79,7 +79,10 @@ TABLE: tuple[Key, ...] = (
     Key("log.go_mark", "apostrophe", "go_mark", "go to the next marked line", "output"),
     Key("wall.capture", "r", "capture", "capture the screens again", "wall", "refresh", 0),
     Key("wall.enlarge", "enter", "enlarge", "enlarge one screen", "wall", "enlarge", 2),
-    Key("wall.back", "escape", "back", "leave the wall", "wall", "back", 1),
+    Key(
+        "wall.full_size", "o", "full_size", "open the picture at full size", "wall", "full size", 3
+    ),
+    Key("wall.back", "escape,q", "back", "leave the wall", "wall", "back", 1),
     Key(
         "wire.filter",
         "ampersand,slash",
@@ -116,7 +119,9 @@ TABLE: tuple[Key, ...] = (
     Key("task.given", "p", "params", "show the task's params and source", "app"),
     Key("task.edit", "E", "edit", "open the task in $EDITOR", "app"),
     Key("task.edit_here", "e", "app.edit", "open the task in $EDITOR", "params"),
-    Key("run.filter", "F", "filter_targets", "filter the targets", "app targets", "targets", 6),
+    Key(
+        "run.filter", "F", "filter_targets", "filter the targets", "app targets runs", "targets", 6
+    ),
     Key("run.mark", "space", "mark", "mark or unmark the target", "matrix targets"),
     Key("run.mark_all", "a", "mark_all", "mark all targets in the list, or none", "matrix targets"),
     Key(
@@ -242,7 +247,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.screens", "v", "screens", "show what the targets display", "targets"),
     Key("home.wake", "W", "wake", "send Wake-on-LAN (asks)", "targets"),
     Key("home.add", "n", "add_machine", "add a machine", "targets"),
-    Key("home.find", "slash", "filter_targets", "filter by name or state", "targets"),
+    Key("home.find", "slash", "filter_targets", "filter by name or state", "targets runs"),
     Key("home.sort", "s", "sort", "sort: worst first, inventory order", "targets"),
     Key("home.edit", "e,E", "edit", "open the file in $EDITOR", "targets playbooks broken"),
     Key("home.check", "c", "check", "check: show what would change", "playbooks targets"),
@@ -374,6 +379,7 @@ HOME_CONTEXTS = {
     "playbooks": "playbooks",
     "installed": "plugins",
     "actions": "actions",
+    "runs": "runs",
     "home": "every tab",
     "wall": "thumbnail wall",
     "picker": "lists to pick from",

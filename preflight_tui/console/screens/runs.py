@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence, Set
 from datetime import datetime, tzinfo
 
 from textual.widget import Widget
@@ -12,13 +12,15 @@ from preflight.records.run_folders import PastRun
 from preflight_tui.console.feed.history import KnownRun, ok_target_count, project_runs, reload_run
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
+from preflight_tui.views.cells import cell_width, fit_width
 from preflight_tui.views.clock import format_stopwatch, parse_timestamp
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Changes
 
 _STYLES = {"ok": "ok", "failed": "error", "refused": "error", "crashed": "error"}
-HEADING: Parts = [("  started           state       took  mode   targets ok  playbook", "muted")]
+_FIXED_WIDTH, _EXTRA_WIDTH, _MAX_PLAYBOOK_WIDTH = 47, 31, 36
+_WIDE = 110  # from here on, a line has room for the run's duration and ID
 
 
 _POLL_S = 2.0
@@ -60,14 +62,23 @@ class RunsScreen(ConsoleScreen):
     def _build_lines(self) -> None:
         options = self.console_app.options
         self._lines = tuple(
-            run_line(entry, is_open=entry.run.run_id == options.run_id, zone=options.zone)
+            run_line(
+                entry,
+                is_open=entry.run.run_id == options.run_id,
+                zone=options.zone,
+                width=self.console_app.size.width,
+            )
             for entry in self._runs
         )
 
     def show_body(self, changes: Changes | None) -> None:
         pane = self.query_one("#runs", ListPane)
         pane.frame(f"Runs ({len(self._runs)})", "enter opens" if self._runs else "")
-        pane.show([HEADING, *self._lines] if self._lines else [[("No recorded runs.", "muted")]])
+        pane.show(
+            [heading(self.console_app.size.width), *self._lines]
+            if self._lines
+            else [[("No recorded runs.", "muted")]]
+        )
 
     async def action_for_run(self, action: str) -> None:
         """Refuse the key if the operator could think that it acts on the selected run."""
@@ -96,8 +107,44 @@ class RunsScreen(ConsoleScreen):
             self.console_app.show_run(self._runs[message.line].run.folder)
 
 
-def run_line(known: KnownRun, *, is_open: bool, zone: tzinfo | None) -> Parts:
-    """Return a run's list line. ``is_open`` marks the run that the console displays."""
+def _name_widths(width: int) -> tuple[int, int]:
+    """Return the widths of the playbook and of the targets, on a terminal of ``width``."""
+    room = max(20, width - _FIXED_WIDTH - (_EXTRA_WIDTH if width >= _WIDE else 0))
+    playbook = min(room * 11 // 20, _MAX_PLAYBOOK_WIDTH)
+    return playbook, room - playbook
+
+
+def heading(width: int) -> Parts:
+    """Return the names of the columns."""
+    playbook = "playbook".ljust(_name_widths(width)[0])
+    took = " took  " if width >= _WIDE else ""
+    return [(f"  started     state      {took}mode         ok  {playbook} targets", "muted")]
+
+
+def _target_names(names: Sequence[str], width: int) -> str:
+    """Name as many targets as fit, and count the others."""
+    text = ""
+    for count in range(1, len(names) + 1):
+        more = f" +{len(names) - count}" if count < len(names) else ""
+        longer = plain(", ".join(names[:count])) + more
+        if text and cell_width(longer) > width:
+            break
+        text = longer
+    return fit_width(text, width)
+
+
+def run_line(
+    known: KnownRun,
+    *,
+    is_open: bool,
+    zone: tzinfo | None,
+    width: int = 80,
+    first: Set[str] = frozenset(),
+) -> Parts:
+    """Return a run's list line, which names the targets in ``first`` before the others.
+
+    ``is_open`` marks the run that the console displays.
+    """
     run = known.run
     started, finished = run.started, run.finished
     state, style, duration = "incomplete", "warning", ""
@@ -108,15 +155,20 @@ def run_line(known: KnownRun, *, is_open: bool, zone: tzinfo | None) -> Parts:
         state, style = "running", "applying"
     mark: Parts = [("• " if is_open else "  ", "accent")]
     if started is None:
-        return [*mark, (f"{'-':<17} ", "muted"), (f"{state:<11}", style), (plain(run.run_id), "")]
+        return [*mark, (f"{'-':<11} ", "muted"), (f"{state:<11}", style), (plain(run.run_id), "")]
+    playbook_width, targets_width = _name_widths(width)
+    names = sorted(started.targets, key=lambda name: name not in first)
+    start = format_start(started.ts, zone).partition("-")[2]  # without the year
     return [
         *mark,
-        (f"{format_start(started.ts, zone):<17} ", ""),
+        (f"{start} ", ""),
         (f"{state:<11}", style),
-        (f"{duration:>5}  {_mode_label(started):<6} ", "muted"),
-        (f"{_success_count(run, len(started.targets)):>10}  ", "muted"),
-        (plain(started.playbook), "bold" if is_open else ""),
-        (f"  {plain(run.run_id)}", "muted"),
+        (f"{duration:>5}  " if width >= _WIDE else "", "muted"),
+        (f"{_mode_label(started):<6} ", "muted"),
+        (f"{_success_count(run, len(started.targets)):>8}  ", "muted"),
+        (fit_width(plain(started.playbook), playbook_width) + " ", "bold" if is_open else ""),
+        (_target_names(names, targets_width), ""),
+        (f"  {plain(run.run_id)}" if width >= _WIDE else "", "muted"),
     ]
 
 

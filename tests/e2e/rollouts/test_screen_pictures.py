@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from PIL import Image
 
+from preflight.records.gallery import Gallery
 from tests.support.site import Site
 from tests.support.x11 import x_server
 
@@ -42,6 +43,7 @@ def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
         {"debug": {"msg": "hello"}}, health=[{"screen": LIKE}], vars={"picture": "start.png"}
     )
     site.run("health", "site.yml", "--processes", "2")
+    assert Gallery.of_project(site.folder).read()["there"].status == "ok"
     site.run("stage", "site.yml", "-t", "here", "--bundle-output-dir", str(tmp_path / "stick"))
     (bundle,) = (tmp_path / "stick").glob("*.zip")
     shutil.rmtree(site.folder)
@@ -53,6 +55,7 @@ def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
     assert "the screen looked wrong" in elsewhere.run(
         "apply", "--bundle", str(bundle), "-t", "here", code=1
     )
+    assert not Gallery.of_project(elsewhere.folder).read()
 
 
 def test_a_reviewed_apply_reads_the_picture_and_the_status_notices_another(site):

@@ -2,7 +2,7 @@
 
 from PIL import Image
 
-from preflight.screenshots.gallery import Gallery
+from preflight.records.gallery import Gallery
 from preflight_tui.demo import fleet
 from preflight_tui.demo.exhibits import draw_exhibits
 from screenshots.recording import FOLDER, MAX_BYTES, MAX_SECONDS, STOPS

@@ -320,6 +320,7 @@ class TaskRun:
             on_changed=self.report.note_change,
             on_lost_command=self.report.lost_commands.add,
             on_source=self._inputs.source_watch.note,
+            gallery=context.gallery,
             on_picture=context.on_picture,
             on_result=self._results.record,
             run_builtin=partial(_run_builtin, context.modules),

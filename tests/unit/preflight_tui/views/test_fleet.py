@@ -14,13 +14,14 @@ from preflight.events import (
     TaskFinished,
     encode,
 )
-from preflight.history.findings import Assessment, PendingTask
+from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory
 from preflight.project.inventory.hosts import Host
 from preflight.records.last_seen import Sighting
 from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from preflight.status.state import state_of
 from preflight.status.targets import TargetStatus, fleet_status
+from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import text_of
 
@@ -57,6 +58,20 @@ def test_a_target_has_one_state_and_its_reason(fields, state, reason):
     status = replace(FINE, **fields)
     assert (state_of(status), fleet.reason_for(status, NOW)) == (state, reason)
     assert fleet.matching([status], state) == [status]
+
+
+def test_a_problem_is_stated_once_with_its_cause_first():
+    failure = Uncertainty(
+        Cause.FAILED, "site.yml", {"a": "Install the new player"}, detail="disk full"
+    )
+    found = Assessment({"site.yml": TODAY}, uncertainties=[failure])
+    status = replace(FINE, history=replace(FULL, health=DARK.health), assessment=found)
+    assert fleet.reason_for(status, NOW) == "Install the new player: disk full; dark"
+    details = "\n".join(map(text_of, fleet.summary_lines(status, NOW)))
+    assert details.count("disk full") == 1
+    assert details.index("disk full") < details.index("dark")
+    row = TargetTable([status], 64).row(status, NOW, is_marked=False)
+    assert text_of(row).split() == ["✗", "a", "unhealthy", "2h", "-", "disk", "full"]
 
 
 def test_an_offline_target_is_not_said_to_be_seen_just_now():

@@ -1,7 +1,7 @@
 import pytest
 
 from preflight.errors import ConfigError
-from preflight.screenshots.gallery import Gallery, Screenshot
+from preflight.records.gallery import Gallery, Screenshot
 
 
 def test_failure_replaces_the_old_image_and_its_text_is_escaped(tmp_path):

@@ -5,12 +5,13 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Iterable
+from datetime import UTC, datetime
 from html import escape
 from pathlib import Path
 
 import msgspec
 
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, Reason
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory, make_private_directory
@@ -33,15 +34,25 @@ img { width: 100%; aspect-ratio: 16 / 9; object-fit: contain; background: #8882;
 """
 
 
+def _now() -> str:
+    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
 class Screenshot(msgspec.Struct, frozen=True, kw_only=True):
     """The outcome of one capture. ``flat_colour`` is ``#rrggbb`` for a blank screen."""
 
     target: str
-    taken_at: str
+    taken_at: str = msgspec.field(default_factory=_now)
     width: int = 0
     height: int = 0
     flat_colour: str = ""
     error: str = ""
+    reason: str = ""  # the error's code
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether antivirus software prevented the capture."""
+        return self.reason == Reason.ANTIVIRUS
 
     @property
     def status(self) -> str:
@@ -74,7 +85,7 @@ class Gallery:
     def create(self) -> None:
         """Create the directory. Raises :class:`ConfigError` if it holds unrelated files."""
         make_private_directory(self.folder)
-        if not self._index.exists() and any(self.folder.iterdir()):
+        if any(self.folder.iterdir()) and not self._index.exists():
             raise ConfigError(
                 f"{self.folder} contains other files: choose a new or empty directory"
             )
@@ -87,6 +98,14 @@ class Gallery:
         if stem != target:
             stem += "~" + hashlib.sha256(target.encode()).hexdigest()[:8]
         return self.folder / f"{stem}.png"
+
+    def version(self) -> int:
+        """Return a number that changes with each capture."""
+        try:
+            stat = self._index.stat()
+        except OSError:
+            return 0
+        return hash((stat.st_mtime_ns, stat.st_ino, stat.st_size))
 
     def read(self) -> dict[str, Screenshot]:
         """Return the latest captures by target. A missing or damaged index counts as empty."""
