@@ -19,7 +19,7 @@ from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Changes
 
 _STYLES = {"ok": "ok", "failed": "error", "refused": "error", "crashed": "error"}
-_FIXED_WIDTH, _EXTRA_WIDTH, _MAX_PLAYBOOK_WIDTH = 47, 31, 36
+_FIXED_WIDTH, _EXTRA_WIDTH, _MAX_PLAYBOOK_WIDTH = 48, 35, 36
 _WIDE = 110  # from here on, a line has room for the run's duration and ID
 
 
@@ -114,11 +114,20 @@ def _name_widths(width: int) -> tuple[int, int]:
     return playbook, room - playbook
 
 
+def _start_width(width: int) -> int:
+    return len("2026-03-02 12:00" if width >= _WIDE else "Mar 02 12:00")
+
+
 def heading(width: int) -> Parts:
     """Return the names of the columns."""
     playbook = "playbook".ljust(_name_widths(width)[0])
     took = " took  " if width >= _WIDE else ""
-    return [(f"  started     state      {took}mode         ok  {playbook} targets", "muted")]
+    return [
+        (
+            f"  {'started':<{_start_width(width)}} state      {took}mode         ok  {playbook} targets",
+            "muted",
+        )
+    ]
 
 
 def _target_names(names: Sequence[str], width: int) -> str:
@@ -155,10 +164,17 @@ def run_line(
         state, style = "running", "applying"
     mark: Parts = [("• " if is_open else "  ", "accent")]
     if started is None:
-        return [*mark, (f"{'-':<11} ", "muted"), (f"{state:<11}", style), (plain(run.run_id), "")]
+        return [
+            *mark,
+            (f"{'-':<{_start_width(width)}} ", "muted"),
+            (f"{state:<11}", style),
+            (plain(run.run_id), ""),
+        ]
     playbook_width, targets_width = _name_widths(width)
     names = sorted(started.targets, key=lambda name: name not in first)
-    start = format_start(started.ts, zone).partition("-")[2]  # without the year
+    start = format_start(started.ts, zone)
+    if width < _WIDE:
+        start = f"{datetime.fromtimestamp(parse_timestamp(started.ts), zone):%b %d %H:%M}"
     return [
         *mark,
         (f"{start} ", ""),
