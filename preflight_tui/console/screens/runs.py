@@ -19,7 +19,7 @@ from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Changes
 
 _STYLES = {"ok": "ok", "failed": "error", "refused": "error", "crashed": "error"}
-_FIXED_WIDTH, _EXTRA_WIDTH, _MAX_PLAYBOOK_WIDTH = 48, 35, 36
+_FIXED_WIDTH, _EXTRA_WIDTH, _MAX_PLAYBOOK_WIDTH = 50, 35, 36
 _WIDE = 110  # from here on, a line has room for the run's duration and ID
 
 
@@ -110,7 +110,7 @@ class RunsScreen(ConsoleScreen):
 def _name_widths(width: int) -> tuple[int, int]:
     """Return the widths of the playbook and of the targets, on a terminal of ``width``."""
     room = max(20, width - _FIXED_WIDTH - (_EXTRA_WIDTH if width >= _WIDE else 0))
-    playbook = min(room * 11 // 20, _MAX_PLAYBOOK_WIDTH)
+    playbook = min(room // 2, _MAX_PLAYBOOK_WIDTH)
     return playbook, room - playbook
 
 
@@ -122,12 +122,8 @@ def heading(width: int) -> Parts:
     """Return the names of the columns."""
     playbook = "playbook".ljust(_name_widths(width)[0])
     took = " took  " if width >= _WIDE else ""
-    return [
-        (
-            f"  {'started':<{_start_width(width)}} state      {took}mode         ok  {playbook} targets",
-            "muted",
-        )
-    ]
+    started = "started".ljust(_start_width(width))
+    return [(f"  {started} state      {took}mode           ok  {playbook} targets", "muted")]
 
 
 def _target_names(names: Sequence[str], width: int) -> str:
@@ -181,7 +177,7 @@ def run_line(
         (f"{state:<11}", style),
         (f"{duration:>5}  " if width >= _WIDE else "", "muted"),
         (f"{_mode_label(started):<6} ", "muted"),
-        (f"{_success_count(run, len(started.targets)):>8}  ", "muted"),
+        (f"{_success_count(run, len(started.targets)):>10}  ", "muted"),
         (fit_width(plain(started.playbook), playbook_width) + " ", "bold" if is_open else ""),
         (_target_names(names, targets_width), ""),
         (f"  {plain(run.run_id)}" if width >= _WIDE else "", "muted"),
