@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from dataclasses import dataclass
 
 from preflight.records.gallery import Screenshot
 from preflight.status.state import State, state_of
@@ -23,7 +23,8 @@ _MAX_FACT_WIDTH = 24
 _SAYS_LITTLE = re.compile(r"\S*|.*\bcode -?\d+")
 
 
-class _Fact(NamedTuple):
+@dataclass(frozen=True)
+class _Fact:
     """A column that appears if it leaves ``reason_width`` cells for the reason."""
 
     title: str
