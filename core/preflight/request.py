@@ -164,7 +164,7 @@ def read_reviewed(path: Path) -> Request:
     if request.review.version > VERSION:
         raise ConfigError(f"--reviewed {path} has a newer format: upgrade preflight-tui")
     if request.folder is None:
-        request = msgspec.structs.replace(request, playbook=_in_this_project(request.playbook))
+        request = msgspec.structs.replace(request, playbook=_find_playbook(request.playbook, path))
     if request.review and request.review.seen is None and request.folder is None:
         # Only the console sets the folder, and `check --save` approves everything it shows.
         seen = {target: list(tasks) for target, tasks in request.review.approved.items()}
@@ -173,10 +173,11 @@ def read_reviewed(path: Path) -> Request:
     return request
 
 
-def _in_this_project(playbook: Path) -> Path:
+def _find_playbook(playbook: Path, review_file: Path) -> Path:
     """Find a review's playbook, even if its path was typed in another folder or checkout."""
-    project, parts = project_folder(Path.cwd()), playbook.parts
-    endings = (project.joinpath(*parts[start:]) for start in range(len(parts)))
+    projects = project_folder(Path.cwd()), project_folder(review_file.resolve().parent)
+    parts = playbook.parts
+    endings = (each.joinpath(*parts[start:]) for each in projects for start in range(len(parts)))
     return next(filter(os.path.isfile, (playbook, *endings)), playbook)
 
 

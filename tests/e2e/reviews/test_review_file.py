@@ -58,3 +58,6 @@ def test_apply_outside_the_project_says_where_to_run_it(tmp_path):
     preflight(tmp_path / "project", "check", "site.yml", "--save", "../seen.json")
     applied = preflight(tmp_path / "other", "apply", "--reviewed", "../seen.json")
     assert (applied.code, "folder where it was checked" in applied.err) == (2, True)
+    (tmp_path / "seen.json").rename(tmp_path / "project/seen.json")  # now it shows the way
+    applied = preflight(tmp_path / "other", "apply", "--reviewed", "../project/seen.json")
+    assert (applied.code, "1 changed" in applied.out) == (0, True), applied.err
