@@ -9,7 +9,7 @@ from __future__ import annotations
 import stat
 from typing import NamedTuple
 
-from preflight.errors import TargetError
+from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
@@ -27,8 +27,12 @@ from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.links import fill_links
 from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
-from preflight.modules.support.transfer.staging import expect_space, folders_of
+from preflight.modules.support.transfer.staging import disk_bytes, expect_space, folders_of
 from preflight.modules.support.transfer.tree import Tree, kept_names
+from preflight.system.listing import first_few
+from preflight.text import format_bytes
+
+_NAMED_FILES = 20
 
 
 class BuildState(NamedTuple):
@@ -59,7 +63,7 @@ class Comparison(NamedTuple):
             return Diff()
         if not self.dest.writable:
             raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
-        expect_space(path, plan.needed_bytes, self.dest.free_bytes)
+        self._expect_space()
         return Diff(
             changes=changes,
             essential=plan.essential_changes(),
@@ -67,6 +71,21 @@ class Comparison(NamedTuple):
             message=message,
             reusable=reusable,
         )
+
+    def _expect_space(self) -> None:
+        """Raise if the disk is too full. Name the old files if they alone are in the way."""
+        path, dest, needed = self.goal.path, self.dest, self.plan.needed_bytes
+        if dest.free_bytes is not None and needed > dest.free_bytes:
+            old = {name: dest.entries[name].size for name in files_at_risk(dest, self.plan.steps)}
+            if needed <= dest.free_bytes + disk_bytes(old.values()):
+                sizes = f"{format_bytes(needed)} needed, {format_bytes(dest.free_bytes)} free"
+                names = first_few(sorted(old, key=lambda name: (-old[name], name)), _NAMED_FILES)
+                raise ModuleError(
+                    f"No space left for {path}: {sizes}; the old files are in the way, since they "
+                    "stay until the new ones have arrived: stop the player, delete them with "
+                    f"'preflight exec', and apply again: {names}"
+                )
+        expect_space(path, needed, dest.free_bytes)
 
     async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:
         """Return what was written on the target, among all that ``steps`` replace or delete."""

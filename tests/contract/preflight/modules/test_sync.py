@@ -339,6 +339,15 @@ async def test_failed_transfer_does_not_leave_the_disk_full(bench, src, dest):
         with pytest.raises(ModuleError, match="No space left"):
             await bench.apply("sync", src="src", dest=str(dest))
         assert read_tree(disk) == {}
+
+        write_tree(disk, {"summer.mp4": b"s" * 600_000})
+        write_tree(bench.folder, {"films/winter.mp4": b"w" * 600_000})
+        with pytest.raises(ModuleError, match="free up space"):  # it would keep the old film
+            await bench.check("sync", src="films", dest=str(disk))
+        with pytest.raises(ModuleError, match=r"old files are in the way.*: summer\.mp4$"):
+            await bench.check("sync", src="films", dest=str(disk), delete=True)
+        (disk / "summer.mp4").unlink()
+        await bench.converge("sync", src="films", dest=str(disk), delete=True)
     finally:
         subprocess.run(["umount", "--lazy", disk], check=True)
 
