@@ -123,16 +123,21 @@ class Child:
             self._lines.close()
             self._channel.close()
 
+    def wait(self) -> ChildExit:
+        """Wait for the exit code and output, even if the command has started a run."""
+        self._close_channel()
+        code = self._process.wait()
+        output = self._log.read_bytes().decode(errors="replace")
+        shutil.rmtree(self._log.parent, ignore_errors=True)
+        return ChildExit(code if code >= 0 else 128 - code, output)
+
     def result(self) -> Path | ChildExit:
         """Return the run directory, or else wait for the exit code and output."""
         self._close_channel()
         if self._folder is not None:
             _move_log(self._log, self._folder)
             return self._folder
-        code = self._process.wait()
-        output = self._log.read_bytes().decode(errors="replace")
-        shutil.rmtree(self._log.parent, ignore_errors=True)
-        return ChildExit(code if code >= 0 else 128 - code, output)
+        return self.wait()
 
 
 def _answer(question: str, answers: dict[str, str]) -> str | None:

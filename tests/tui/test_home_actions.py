@@ -72,6 +72,50 @@ async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
     ]
 
 
+async def test_a_script_can_run_as_root(museum):
+    async with open_app(museum) as ui:
+        await ui.press("down", "!", "w", "enter", "R")
+    assert museum.started == [["exec", "--become", "-t", "lobby-02", "--", "w"]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("own", "flags"),
+    [
+        ("", ["--waves=1,25%,rest", "--soak=1m"]),
+        ("rollout: {waves: [1, rest], soak: 5s}", ["--waves=rest", "--soak=0"]),
+    ],
+)
+async def test_an_apply_can_switch_its_waves_before_it_is_confirmed(own, flags):
+    Path("site.yml").write_text(Path("site.yml").read_text() + own)
+    app, started = ConsoleApp(), []
+    app.start_run = started.append
+    async with open_app(app) as ui:
+        await ui.press("a", "A")
+        await ui.sees("Switch to all at once" if own else "Switch to waves")
+        await ui.press("w")
+        await ui.sees(*flags, "All at once, without waves" if own else "In 2 waves")
+        assert not started
+        await ui.press("y")
+    assert started == [["apply", "site.yml", "-t", "alpha,beta", *flags]]
+
+
+@pytest.mark.slow
+async def test_health_checks_follow_a_repair_and_change_nothing():
+    check = "health: [{name: Player, shell: {script: test -e player}}]"
+    Path("site.yml").write_text(Path("site.yml").read_text() + check)
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("space", "m", "h")
+        await ui.sees("1 unhealthy")
+        await ui.until(lambda: not ui.app.jobs.activities)
+        Path("player").touch()
+        await ui.press("m", "h")
+        await ui.sees("No health check failed on alpha")
+        await ui.until(lambda: "1 unhealthy" not in ui.text)
+        assert ui.app.at_home
+    assert not Path("alpha.txt").exists()
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("keys", [["A"], ["!", "w", "enter"]])
 async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys):

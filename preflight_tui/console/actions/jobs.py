@@ -24,9 +24,9 @@ def _ignore(_notice: str) -> None:
     pass
 
 
-async def _result_of(child: Child) -> Path | ChildExit:
+async def _result_of(child: Child, *, to_end: bool) -> Path | ChildExit:
     try:
-        return await asyncio.to_thread(child.result)
+        return await asyncio.to_thread(child.wait if to_end else child.result)
     except asyncio.CancelledError:  # its run may have begun
         child.interrupt()
         raise
@@ -69,8 +69,8 @@ class Jobs:
             self._engine.interrupt()
 
     async def run_command(self, argv: list[str], on_notice: OnNotice = _ignore) -> ChildExit:
-        """Run a command that starts no run, and return its exit code and output."""
-        result = await self.run_child(argv, on_notice)
+        """Run a command to its end, and return its exit code and output."""
+        result = await self.run_child(argv, on_notice, to_end=True)
         assert not isinstance(result, Path)
         return result
 
@@ -81,7 +81,9 @@ class Jobs:
             lines: list[Parts] = [[(plain_output(line), "")] for line in output.splitlines()]
             self._app.push_screen(TextDialog(title, lines))
 
-    async def run_child(self, argv: list[str], on_notice: OnNotice = _ignore) -> Path | ChildExit:
+    async def run_child(
+        self, argv: list[str], on_notice: OnNotice = _ignore, *, to_end: bool = False
+    ) -> Path | ChildExit:
         """Run a command until it starts a run or exits. Cancelling interrupts it."""
         try:
             child = Child(argv, str(self._app.options.executable_folder))
@@ -95,7 +97,7 @@ class Jobs:
             child.interrupt()
             raise
         finally:
-            result = await _result_of(child)
+            result = await _result_of(child, to_end=to_end)
             if child.new_keys and self._app.is_running:
                 lines: list[Parts] = [[(plain(message), "")] for message in child.new_keys]
                 self._app.push_screen(TextDialog("New host keys", lines))

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from functools import partial
 from typing import Literal, TypeAlias
 
 from preflight.errors import ConfigError
-from preflight.run.rollout.planning import plan_waves
+from preflight.project.rollout import RolloutOptions
+from preflight.run.rollout.planning import is_all_at_once, plan_waves
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.external import copy
 from preflight_tui.console.home.session import Session
@@ -25,6 +27,8 @@ from preflight_tui.views.wording import pluralize
 Verb: TypeAlias = Literal["check", "review", "apply"]
 
 _COMMANDS = {"check": ["check"], "review": ["apply", "--review"], "apply": ["apply"]}
+_IN_WAVES = RolloutOptions(waves="1,25%,rest", soak="1m")
+_AT_ONCE = RolloutOptions(waves="rest", soak="0")
 _MAX_COMMAND_CHARS = 240  # keeps the dialog's answers on an 80x24 screen
 
 
@@ -33,10 +37,11 @@ def chosen_for(home: Session, playbook: str) -> list[str]:
     chosen, report = home.chosen_names(), home.reports.get(playbook)
     if report and report.targets is not None and len(chosen) == len(home.overview.targets):
         return report.targets  # may include this machine, which need not be in the inventory
-    return _among_targets(home, playbook, chosen)
+    return among_targets(home, playbook, chosen)
 
 
-def _among_targets(home: Session, playbook: str, names: Sequence[str]) -> list[str]:
+def among_targets(home: Session, playbook: str, names: Sequence[str]) -> list[str]:
+    """Return those of ``names`` that a playbook is for."""
     report = home.reports.get(playbook)
     if report is None or report.targets is None:
         return list(names)
@@ -63,12 +68,12 @@ def run_on_targets(home: Session, verb: Verb, names: Sequence[str]) -> None:
 
     def picked(paths: list[str] | None) -> None:
         for path in paths or ():
-            among = _among_targets(home, path, names)
+            among = among_targets(home, path, names)
             _start(home, verb, path, among, sorted(set(names).difference(among)))
 
     def ask() -> None:
         paths = [str(path) for path in home.overview.playbooks]
-        paths = [path for path in paths if _among_targets(home, path, names)]
+        paths = [path for path in paths if among_targets(home, path, names)]
         if not paths:
             home.app.notify(f"No playbook is for {join_names(list(names))}.")
         elif len(paths) == 1 and not _flags(home, paths[0]):
@@ -115,15 +120,18 @@ def cautions(home: Session, names: Sequence[str]) -> list[Parts]:
     return lines
 
 
-def _waves_line(home: Session, playbook: str, names: Sequence[str]) -> list[Parts]:
-    options = home.reports.get(playbook, Report()).rollout
+def _waves_line(home: Session, options: RolloutOptions, names: Sequence[str]) -> list[Parts]:
     try:
         plan = plan_waves(options, home.overview.project, names, unproven=())
     except ConfigError as exc:
         return [[(one_line(str(exc)), "error")]]
-    if plan is not None:
+    if plan is not None and not is_all_at_once(plan):
         return [[(f"In {describe_plan(plan)}.", "")]]
     return [[("All at once, without waves.", "")]] if len(names) > 1 else []
+
+
+def _is_at_once(options: RolloutOptions) -> bool:
+    return options.waves in (None, "rest", ["rest"]) and options.soak in (None, 0, "0", "0s")
 
 
 def _note(home: Session, playbook: str) -> str:
@@ -135,28 +143,46 @@ def _note(home: Session, playbook: str) -> str:
 
 def _flags(home: Session, playbook: str) -> list[str]:
     tags = home.choices.tags.get(playbook, ())
-    variables = home.choices.variables.get(playbook, ())
     return [
         *(f"--skip-tags={tag[1:]}" if tag[0] == "!" else f"--tags={tag}" for tag in tags),
-        *(f"--var={text}" if "=" in text else f"--secret-var={text}" for text in variables),
+        *variable_flags(home, playbook),
     ]
 
 
+def variable_flags(home: Session, playbook: str) -> list[str]:
+    """Return the flags for the variables that were set for a playbook."""
+    variables = home.choices.variables.get(playbook, ())
+    return [f"--var={text}" if "=" in text else f"--secret-var={text}" for text in variables]
+
+
 def _start(
-    home: Session, verb: Verb, playbook: str, names: Sequence[str], left_out: Sequence[str] = ()
+    home: Session,
+    verb: Verb,
+    playbook: str,
+    names: Sequence[str],
+    left_out: Sequence[str] = (),
+    waves: RolloutOptions | None = None,
 ) -> None:
-    """Start the run. An apply shows its command line and waits for a confirmation."""
+    """Start the run. An apply shows its command line and waits for a confirmation.
+
+    ``waves`` overrides the playbook's own rollout.
+    """
     app, path = home.app, display_path(playbook)
     path = f"./{path}" if path.startswith("-") else path
-    command = [*_COMMANDS[verb], path, *home.target_args(names), *_flags(home, playbook)]
+    flags = _flags(home, playbook)
+    if waves is not None:
+        flags += [f"--waves={waves.waves}", f"--soak={waves.soak}"]
+    command = [*_COMMANDS[verb], path, *home.target_args(names), *flags]
     if verb != "apply":
         app.start_run(command)
         return
     line = shlex.join(["preflight", *command])
-    named = ["apply", path, *home.target_args(names, by_name=True), *_flags(home, playbook)]
+    named = ["apply", path, *home.target_args(names, by_name=True), *flags]
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
     scope = [scope_line(home, home.playbook_label(playbook), names)]
-    scope += [*_waves_line(home, playbook, names), *cautions(home, names)]
+    own = home.reports.get(playbook, Report()).rollout
+    rollout = waves.over(own) if waves else own
+    scope += [*_waves_line(home, rollout, names), *cautions(home, names)]
     if left_out:
         scope.append([(f"The playbook is not for {join_names(list(left_out))}.", "warning")])
     answers = [
@@ -170,4 +196,9 @@ def _start(
             "apply.copy", "Copy the command", lambda: copy(app, line, home.folder / ".preflight")
         ),
     ]
+    if len(names) > 1:
+        opposite = _IN_WAVES if _is_at_once(own) else _AT_ONCE
+        switch = partial(_start, home, verb, playbook, names, left_out, None if waves else opposite)
+        label = "Switch to waves" if _is_at_once(rollout) else "Switch to all at once"
+        answers.append(Answer("apply.waves", label, switch))
     ChoiceDialog("Apply", [*scope, [], [("$ ", "muted"), (shown, "in")]], *answers).open(app)

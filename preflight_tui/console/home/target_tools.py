@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from preflight.errors import EXIT_CANCELLED
 from preflight.project.inventory.hosts import Host
@@ -24,10 +25,15 @@ def ask_command(home: Session, names: Sequence[str]) -> None:
 
     def submitted(text: str | None) -> None:
         if script := (text or "").strip():
-            command = ["exec", *home.target_args(names, by_name=True), "--", script]
-            answer = Answer("dialog.yes", f"Run it on {subject}", lambda: app.start_run(command))
+            command = [*home.target_args(names, by_name=True), "--", script]
+            run = partial(app.start_run, ["exec", *command])
+            run_as_root = partial(app.start_run, ["exec", "--become", *command])
+            answers = [
+                Answer("dialog.yes", f"Run it on {subject}", run),
+                Answer("script.root", "Run it as root", run_as_root),
+            ]
             lines = [scope_line(home, plain(script), names), *cautions(home, names)]
-            ChoiceDialog("Run a script", lines, answer).open(app)
+            ChoiceDialog("Run a script", lines, *answers).open(app)
 
     hint = "for sh, or PowerShell on Windows; runs after a confirmation"
     app.push_screen(Prompt(f"run on {subject}", hint), submitted)

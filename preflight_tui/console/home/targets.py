@@ -14,6 +14,7 @@ from preflight.project.variables import explain
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.home import fetch_files, target_tools
 from preflight_tui.console.home.base import HomeScreen
+from preflight_tui.console.home.health import check_health
 from preflight_tui.console.home.launch import describe_targets, run_on_targets, scope_line
 from preflight_tui.console.home.preview import Preview, title_of
 from preflight_tui.console.home.session import Session
@@ -163,6 +164,7 @@ class TargetsScreen(HomeScreen):
                 "home.review_target", "Review: check, then pick the changes", self.action_review
             ),
             Answer("home.apply_target", "Apply: change everything that differs", self.action_apply),
+            Answer("home.health", "Health: run the health checks", self.action_health),
             Answer("run.command", "Run a script", self.action_command),
             Answer("home.doctor", "Doctor: diagnose the connection", self.action_doctor),
             Answer("home.fetch", "Fetch logs or other files", self.action_fetch),
@@ -186,6 +188,10 @@ class TargetsScreen(HomeScreen):
     def action_apply(self) -> None:
         """Apply a playbook to the selection, after a confirmation."""
         self._with_selection(lambda home, names: run_on_targets(home, "apply", names))
+
+    def action_health(self) -> None:
+        """Run the health checks of the selection."""
+        self._with_selection(check_health)
 
     def action_command(self) -> None:
         """Ask for a script to run on the selection."""

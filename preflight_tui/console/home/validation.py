@@ -32,6 +32,7 @@ class Report(msgspec.Struct, kw_only=True):
     name: str = ""
     targets: list[str] | None = None
     rollout: RolloutOptions = RolloutOptions()
+    has_health: bool = False
     tasks: list[str] = []
     tags: list[str] = []
     errors: list[Finding] = []
@@ -76,6 +77,7 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
             name=prepared.playbook.name,
             targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             rollout=prepared.playbook.rollout,
+            has_health=prepared.playbook.has_health,
             tasks=[task.name for task in prepared.playbook.main_tasks],
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),
             errors=findings(errors),

@@ -1,0 +1,49 @@
+"""Run the health checks of some targets, as the command ``health`` does, without leaving home."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from preflight.errors import EXIT_FAILED
+from preflight_tui.console.actions.targets import join_names
+from preflight_tui.console.home.launch import among_targets, describe_targets, variable_flags
+from preflight_tui.console.home.session import Session
+
+_JOB = "health"
+
+
+def check_health(home: Session, names: Sequence[str]) -> None:
+    """Check the targets with each playbook that has health checks for them."""
+
+    def start() -> None:
+        playbooks = {
+            path: among
+            for path, report in home.reports.items()
+            if report.has_health and (among := among_targets(home, path, names))
+        }
+        if _JOB in home.jobs.activities:
+            home.app.notify("Health checks are running. Wait for them, or press esc.")
+        elif playbooks:
+            text = f"checking the health of {describe_targets(names)}"
+            home.jobs.start(_JOB, text, lambda: _check(home, playbooks))
+        else:
+            home.app.notify(f"No valid playbook has health checks for {join_names(list(names))}.")
+
+    home.when_validated(start)
+
+
+async def _check(home: Session, playbooks: dict[str, list[str]]) -> None:
+    all_passed = True
+    for path, names in playbooks.items():
+        command = ["health", path, *home.target_args(names), *variable_flags(home, path)]
+        result = await home.jobs.run_command(command)
+        if result.code not in (0, EXIT_FAILED):
+            home.jobs.show_failure("The health checks did not finish", result)
+            return
+        all_passed &= result.code == 0
+    await home.reload(force=False)
+    subject = describe_targets(sorted({name for names in playbooks.values() for name in names}))
+    if all_passed:
+        home.app.notify(f"No health check failed on {subject}.")
+    else:
+        home.app.notify(f"Checked {subject}: the list shows what is wrong.", severity="warning")
