@@ -43,13 +43,9 @@ _FACTS = (
 
 
 def _cause_of(reason: str, width: int) -> str:
-    """Shorten "task: step: cause" from the left until it fits. An exit code is no cause."""
-    parts = reason.split(": ")
-    while len(parts) > 1 and cell_width(": ".join(parts)) > width:
-        if len(parts) == 2 and _SAYS_LITTLE.fullmatch(parts[1]):
-            break
-        del parts[0]
-    return ": ".join(parts)
+    """Drop the task from "task: cause: advice" if it is too long. An exit code is no cause."""
+    cause = reason.partition(": ")[2]
+    return reason if cell_width(reason) <= width or _SAYS_LITTLE.fullmatch(cause) else cause
 
 
 class TargetTable:
