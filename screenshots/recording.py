@@ -65,8 +65,7 @@ STOPS = (
     Stop("9", ("One screen went black", "stayed blank"), 2.5, "waves.svg"),
     Stop("H 1", ("v shows the screens", "1 unhealthy")),
     Stop("g down down down down", ("v shows the screens",), 1.3, "home.svg"),
-    Stop("v", ("r takes new ones",)),
-    Stop("r", ("That was the tour", "FLAT"), 4, "wall.png"),
+    Stop("v", ("That was the tour", "blank"), 4, "wall.png"),
 )
 
 

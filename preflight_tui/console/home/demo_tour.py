@@ -123,7 +123,7 @@ class Tour:
         if not self._has_halted:
             return "This is what visitors see. {wall.back} goes back to the tour."
         if "flat" not in wall.statuses:
-            return "These pictures are from before the rollout. {wall.capture} takes new ones."
+            return "This is what visitors see now."
         return "The mistake reached one screen, and no other. That was the tour."
 
 
@@ -148,6 +148,6 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
             fleet.tamper(folder)
         home.app.start_run(["apply", _OPENING])
         await home.jobs.run_command(["screenshot"])
-        home.gallery_version += 1
+        home.read_gallery()
 
     home.jobs.start("demo", "setting up the kiosks", prepare)

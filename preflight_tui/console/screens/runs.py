@@ -110,7 +110,7 @@ class RunsScreen(ConsoleScreen):
 def _name_widths(width: int) -> tuple[int, int]:
     """Return the widths of the playbook and of the targets, on a terminal of ``width``."""
     room = max(20, width - _FIXED_WIDTH - (_EXTRA_WIDTH if width >= _WIDE else 0))
-    playbook = min(room // 2, _MAX_PLAYBOOK_WIDTH)
+    playbook = min(room * 3 // 5, _MAX_PLAYBOOK_WIDTH)
     return playbook, room - playbook
 
 
