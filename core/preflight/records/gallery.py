@@ -6,7 +6,6 @@ import hashlib
 import re
 from collections.abc import Iterable
 from datetime import UTC, datetime
-from html import escape
 from pathlib import Path
 
 import msgspec
@@ -140,4 +139,6 @@ class Gallery:
 
 
 def _html(text: str) -> str:
+    from html import escape  # slow import, which most runs do not need
+
     return escape(escape_controls(text))
