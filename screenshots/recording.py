@@ -64,7 +64,7 @@ STOPS = (
     Stop("y", ("9 shows where", "7 untouched"), 1.3),
     Stop("9", ("One screen went black", "stayed blank"), 2.5, "waves.svg"),
     Stop("H 1", ("v shows the screens", "1 unhealthy")),
-    Stop("g down down down down", ("v shows the screens",), 1.3, "home.svg"),
+    Stop("g down down down down", ("v shows the screens", "▀"), 1.3, "home.svg"),
     Stop("v", ("That was the tour", "blank"), 4, "wall.png"),
 )
 
