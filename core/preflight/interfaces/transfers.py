@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import io
 import time
 from collections import deque
 from collections.abc import Callable, Generator, Mapping, Sequence
@@ -33,7 +34,7 @@ class Part(NamedTuple):
     source: str
     size: int
     offset: int = 0
-    via_gzip: bool = False  # compress it on the way; only for a POSIX target that has gzip
+    via_gzip: bool = False  # compress it on the way; a POSIX target must have gzip
 
     def rest(self, length: int | None) -> Part | None:
         """Return what remains to be sent if the file has this length, or does not exist."""
@@ -42,6 +43,10 @@ class Part(NamedTuple):
         if length == self.size:
             return None
         return self._replace(offset=length - length % RESUME_BLOCK_BYTES)
+
+
+class Compressible(io.BytesIO):
+    """The content of a file, which a transport should compress on the way if it can."""
 
 
 class StagingTarget(Protocol):

@@ -120,6 +120,7 @@ from preflight.modules.support.transfer.deletion import (
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
 from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.scratch import Scratch, shared_scratch
 from preflight.modules.support.transfer.staging import Staging, disk_bytes, expect_space, folders_of
 from preflight.modules.support.transfer.tree import (
@@ -239,6 +240,9 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         return [path_resource(path, windows=is_windows_path(path)) for path in paths]
 
     async def inspect(self, params: ArchiveParams, ctx: TaskContext) -> ArchiveState | None:
+        return await reconnecting(partial(self._inspect, params), ctx)
+
+    async def _inspect(self, params: ArchiveParams, ctx: TaskContext) -> ArchiveState | None:
         if await _is_created(params, ctx):
             return None
         archive = (await _locate(params, ctx))._replace(encoding=params.encoding)

@@ -39,7 +39,9 @@ from __future__ import annotations
 
 import asyncio
 import re
+from abc import abstractmethod
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import Literal
 
 import msgspec
@@ -105,6 +107,7 @@ from preflight.modules.support.target_files import (
 )
 from preflight.modules.support.transfer.delta.bases import is_worth_patching
 from preflight.modules.support.transfer.digests import known_digest, remember_digest
+from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.staging import disk_bytes, expect_space, with_sent
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.support.validator import check_validator, expect_valid
@@ -205,6 +208,15 @@ class FileModule(StateModule[DesiredFile, PathState]):
         if file.params.ensure == "absent":
             return file
         return msgspec.structs.replace(file, content=await _desired_content(file.params, ctx))
+
+    async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
+        if file.content and file.content.is_staged:
+            return await reconnecting(partial(self.inspect_once, file), ctx)
+        return await self.inspect_once(file, ctx)
+
+    @abstractmethod
+    async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
+        """Read the file's state, without reconnecting."""
 
     def title(self, file: DesiredFile) -> str:
         return file.path
@@ -323,11 +335,11 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
     def parse(self, file: DesiredFile, result: ExecResult) -> PathState:
         return parse_path(file.path, result)
 
-    async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
+    async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
         """Inspect the file, hashing it on the controller if the target has no tool for that."""
         if ctx.batch_hashes is not None and file.content and file.content.size < LARGE_BYTES:
             ctx.batch_hashes.append(file.path)
-        state = await super().inspect(file, ctx)
+        state = self.parse(file, await ctx.exec(self.inspect_script(file, ctx), short=True))
         remember_digest(file.path, state.signature, state.sha256, ctx)
         if not _lacks_hash(file, state):
             return state

@@ -32,6 +32,7 @@ import socket
 import stat
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -71,6 +72,7 @@ from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
 from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.source_folder import (
     linked_file,
     scan_source,
@@ -148,6 +150,9 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         return [path_resource(path, windows=dest.naming == "windows") for path in paths]
 
     async def inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
+        return await reconnecting(partial(self._inspect, params), ctx)
+
+    async def _inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
                 reading = group.create_task(_read_source(params, ctx))

@@ -15,3 +15,7 @@ def gzipped(blocks: Iterable[bytes]) -> Generator[bytes]:
     compressor = zlib.compressobj(_LEVEL, wbits=GZIP_FORMAT)
     yield from map(compressor.compress, blocks)
     yield compressor.flush()
+
+
+def gzip_bytes(data: bytes) -> bytes:
+    return zlib.compress(data, _LEVEL, GZIP_FORMAT)

@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from preflight.errors import TargetError
 from preflight.interfaces.target import Sink, Source
-from preflight.interfaces.transfers import Part, current_meter
+from preflight.interfaces.transfers import Compressible, Part, current_meter
 from preflight.system import packed
 
 BLOCK_BYTES = 1024 * 1024
@@ -26,6 +26,7 @@ class Upload:
 
     def __init__(self, path: str, data: bytes | Source) -> None:
         self.path = path
+        self.is_compressible = isinstance(data, Compressible)
         self._source: Source = io.BytesIO(data) if isinstance(data, bytes) else data
         try:
             self.size = self._remaining = self._source.seek(0, io.SEEK_END)

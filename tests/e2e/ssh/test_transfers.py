@@ -3,6 +3,7 @@
 import asyncio
 import os
 import re
+import shutil
 import time
 from contextlib import asynccontextmanager
 
@@ -14,6 +15,7 @@ from preflight.interfaces.transfers import Transfers
 from preflight.modules.support.transfer import staging
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
+from tests.support.small_updates import check_small_updates
 from tests.support.ssh_fixtures import ssh_over, ssh_target
 from tests.support.sshd import ACCOUNTS, PASSWORD
 from tests.support.tcp_proxy import proxy
@@ -99,6 +101,27 @@ async def test_small_update_and_listing_are_compressed(servers, folder, tmp_path
         line.received_bytes = 0
         await bench.check("sync", src="src", dest=str(folder))
         assert line.received_bytes < 15_000
+
+
+async def test_small_updates_send_little(servers, folder, tmp_path):
+    server = servers.get()
+    async with proxy(server.port) as line, bench_on(ssh_over(line, server), tmp_path) as bench:
+        await check_small_updates(bench, line, folder, str(folder), encoding=1.4)
+
+
+@pytest.mark.parametrize(
+    ("module", "src"), [("sync", "src"), ("archive", "src.tar"), ("file", "src/a.pak")]
+)
+async def test_check_survives_a_cut(servers, folder, tmp_path, module, src):
+    write_tree(tmp_path, {"src/a.pak": bytes(2 * MB)})
+    shutil.make_archive(tmp_path / "src", "tar", tmp_path / "src")
+    server, lost = servers.get(), []
+    async with proxy(server.port) as line, bench_on(ssh_over(line, server), tmp_path) as bench:
+        bench.change_context(on_lost_command=lost.append)
+        line.cut_at = [line.sent_bytes + 500]
+        assert (await bench.check(module, src=src, dest=f"{folder}/new")).needs_change
+    assert bench.lines == [("err", "the connection was lost: reconnecting")]
+    assert not lost
 
 
 async def test_targets_share_the_limit_and_report_progress(servers, folder, tmp_path):

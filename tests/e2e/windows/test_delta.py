@@ -2,6 +2,7 @@
 
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
+from tests.support.small_updates import check_small_updates
 from tests.support.tcp_proxy import proxy
 from tests.support.two_releases import UPDATE_BYTES, two_releases
 from tests.support.windows.modules import module_bench
@@ -27,6 +28,8 @@ async def test_few_bytes_cross_winrm(server, tmp_path, monkeypatch):
             await bench.apply(module, **task)
             return line.sent_bytes + line.received_bytes
 
+        site = server.machine.path(r"C:\Site")
+        await check_small_updates(bench, line, site, r"C:\Site", encoding=1.9)
         task = {"dest": r"C:\Show", "delete": True}
         await bench.apply("archive", src="old.zip", **task)
         assert await bytes_of_update("archive", src="new.zip", **task) < UPDATE_BYTES

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
 import hashlib
 import io
@@ -16,7 +15,10 @@ import msgspec
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
+from preflight.interfaces.transfers import Compressible, Part
 from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
+from preflight.modules.support.transfer.delta.bases import SMALL_BYTES
+from preflight.modules.support.transfer.small_files import parts_to_gzip
 from preflight.modules.support.transfer.staging import upload_file
 from preflight.redaction import is_private_mode
 from preflight.sources.digests import file_digest
@@ -123,12 +125,30 @@ async def put_content(
                 raise
         else:
             return Written(sent_bytes=sent_bytes)
+    is_notable = ctx.is_remote and content.path is not None and content.size >= SMALL_BYTES
     try:
-        source = content.open()
+        if is_notable and await parts_to_gzip({Part("", str(content.path), content.size): dest}):
+            source = await run_in_thread(partial(_load_compressible, content))
+        else:
+            source = content.open()
     except OSError as exc:
         raise ModuleError(f"cannot read {content.path}: {exc.strerror}") from exc
-    with contextlib.closing(source):
-        return Written(await ctx.put_file_then(dest, source, then, mode=mode))
+    sent: list[int] = []
+    counting = msgspec.structs.replace(ctx, on_sent=sent.append)
+    try:
+        inspection = await counting.put_file_then(dest, source, then, mode=mode)
+    finally:
+        source.close()
+        ctx.on_sent(sum(sent))
+    return Written(inspection, sum(sent) if is_notable else None)
+
+
+def _load_compressible(content: Content) -> Compressible:
+    with content.open() as file:
+        data = file.read(content.size + 1)
+    if hashlib.sha256(data).hexdigest() != content.sha256:
+        raise ModuleError(f"{content.path} changed while it was sent: try again with --checksum")
+    return Compressible(data)
 
 
 def _content_at(path: Path) -> Content:

@@ -6,6 +6,7 @@ An app runs during the upload, and is closed only for the swap.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import NamedTuple
 
 from preflight.interfaces.module import TaskContext
@@ -22,6 +23,7 @@ from preflight.modules.support.apps.warnings import saving_warning
 from preflight.modules.support.folder_comparison import Comparison, compare, scan_dest
 from preflight.modules.support.transfer.links import create_links
 from preflight.modules.support.transfer.plan import SyncPlan
+from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.staging import folders_of, with_sent
 from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
 
@@ -76,9 +78,13 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
 async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     """Stage the files. Raise if the app could not start from them."""
     app, dest, plan = found.goal.app, found.dest, found.plan
-    program = await expect_program(app, dest, plan.steps, plan.links, ctx) if app else ""
+    program = ""
+    if app:
+        program = await reconnecting(
+            partial(expect_program, app, dest, plan.steps, plan.links), ctx
+        )
     if app and found.build:
-        await expect_script(app, dest, plan.steps, ctx)
+        await reconnecting(partial(expect_script, app, dest, plan.steps), ctx)
     if not dest.exists:
         await found.permissions.create_parents(dest.root, ctx)
     staged = await stage(found)

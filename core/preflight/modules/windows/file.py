@@ -31,7 +31,7 @@ class WindowsFile(FileModule):
         reject_permissions(file.params)
         return file
 
-    async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
+    async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
         return await inspect_file(
             file.path,
             file.content.sha256 if file.content else "",

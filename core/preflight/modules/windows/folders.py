@@ -11,7 +11,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.excludes import Excludes
-from preflight.modules.support.transfer.folders import Commit, batches
+from preflight.modules.support.transfer.folders import Commit, batches, unpack_listing
 from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Kind, Tree
 from preflight.modules.windows.support.scripted import run_check, script
 
@@ -27,6 +27,7 @@ class _Listing(msgspec.Struct):
     free_bytes: int | None
     protected: bool
     unreadable: set[str]
+    gzipped: bytes = b""  # in place of many entries
 
 
 class _Private(msgspec.Struct):
@@ -65,6 +66,9 @@ class WindowsFolders:
             "in_use": in_use,
         }
         listing = await run_check("folder", query, _Listing, self._ctx)
+        if listing.gzipped:
+            text = unpack_listing(listing.gzipped, f"cannot list {path}").decode("utf-8", "replace")
+            listing.entries = text.split("\0")
         entries: dict[str, Entry] = {}
         for record in listing.entries:
             kind, size, written, created, stable, name = record.split(" ", 5)
@@ -79,6 +83,7 @@ class WindowsFolders:
             entries=entries,
             free_bytes=listing.free_bytes,
             naming="windows",
+            has_gzip=True,
             protected=listing.protected,
             unreadable=listing.unreadable,
         )
@@ -98,6 +103,9 @@ class WindowsFolders:
             query = {"root": root, "names": batch, "flush": flush}
             digests += (await run_check("digests", query, _Digests, self._ctx)).digests
         return digests
+
+    async def read_back(self, staging: str, names: Sequence[str]) -> tuple[Tree, list[str]]:
+        return await self.scan(staging), await self.digests(staging, names, flush=True)
 
     async def open_staging(self, path: str) -> Tree:
         """Create and list a hidden staging folder."""

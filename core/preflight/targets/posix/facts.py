@@ -35,6 +35,7 @@ elif command -v dnf >/dev/null 2>&1; then add package_manager dnf
 fi
 [ -d /run/systemd/system ] && add init systemd
 command -v sudo >/dev/null 2>&1 && add sudo yes
+command -v gzip >/dev/null 2>&1 && add gzip yes
 read -r value <$sysctl/random/boot_id && add boot_id "$value"
 read -r value </etc/machine-id && add machine_id "$value"
 read -r value </proc/1/stat && add init_stat "$value"
@@ -124,6 +125,7 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
     account: Account = Account()
     pid_scope: str = "0-0-0"
     """Digests of the machine, boot and pid namespace in which the target's pids are valid."""
+    has_gzip: bool = False
     overlay_root: bool = False
     """Whether changes to the root file system are kept only in memory."""
 
@@ -161,6 +163,7 @@ def parse_probe(text: str) -> Probe:
             mac=values.get("mac", ""),
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
+        has_gzip="gzip" in values,
         overlay_root="overlay_root" in values,
     )
 

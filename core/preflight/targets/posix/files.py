@@ -83,13 +83,13 @@ trap 'exit 94' HUP INT TERM
 trap : XFSZ
 umask 077
 if [ -z "$text" ] || ! { printf %s "$text" >"$temporary"; } 2>/dev/null; then
-  if [ -z "$text" ]; then cat; else printf %s "$text" | cat; fi >"$temporary" || exit 95
+  if [ -z "$text" ]; then GZIP= ${Z:-cat}; else printf %s "$text" | cat; fi >"$temporary" || exit 95
 """
     + CHECK_SIZE
     + "fi\n"
     + REPLACE
 )
-"""Replace a file with ``$TEXT``, or with stdin if that is empty."""
+"""Replace a file with ``$TEXT``, or with stdin if that is empty. ``$Z`` may unpack stdin."""
 
 ONLY_WRITTEN = 97
 _THEN = f"\ntrap '[ $? = 0 ] || exit {ONLY_WRITTEN}' EXIT\n\n"
@@ -136,7 +136,7 @@ trap 'exit 94' HUP INT TERM PIPE
 trap : XFSZ
 umask 077
 [ -f "$temporary" ] || die 'the temporary file was removed'
-cat >>"$temporary" || exit 95
+GZIP= ${Z:-cat} >>"$temporary" || exit 95
 """
     + CHECK_SIZE
 )
@@ -154,7 +154,7 @@ If the data ends after ``$DEADLINE``, it exits with ``LATE``, and leaves that fi
 COMMIT_THEN = COMMIT + _THEN
 """Like :data:`WRITE_THEN`, for a temporary file that is already complete."""
 
-FILL_SCRATCH = DIE + "\ntemporary=$P" + _RECEIVE + "trap - EXIT\n"
+FILL_SCRATCH = DIE + "\ntemporary=$P Z=" + _RECEIVE + "trap - EXIT\n"
 """Write ``$S`` bytes of stdin to the file ``$P``, which :data:`MAKE_SCRATCH` created."""
 
 REMOVE = """
@@ -237,7 +237,14 @@ A marker with ``$TOKEN`` comes first, and after each block.
 def write_variables(upload: Upload, mode: int | None, temporary: str) -> dict[str, str]:
     """Return the variables of the scripts that replace a file."""
     octal = "" if mode is None else f"{mode:04o}"
-    return {"P": upload.path, "M": octal, "T": temporary, "S": str(upload.size), "TEXT": ""}
+    return {
+        "P": upload.path,
+        "M": octal,
+        "T": temporary,
+        "S": str(upload.size),
+        "TEXT": "",
+        "Z": "",
+    }
 
 
 def plain_text(content: bytes) -> str:

@@ -26,12 +26,14 @@ from preflight.interfaces.target import (
 from preflight.interfaces.transfers import current_meter
 from preflight.scripting.lines import LineReader
 from preflight.system.cancellation import run_shielded, unwrap_exception_group
+from preflight.system.gzip_stream import gzip_bytes
 from preflight.targets.posix.archive import (
     MODE_MASK,
     StreamCommand,
     folder_commands,
     script_command,
 )
+from preflight.targets.posix.facts import Probe
 from preflight.targets.posix.files import (
     COMMIT_FOLDER,
     COMMIT_THEN,
@@ -71,14 +73,18 @@ _ARCHIVE_CHANNELS = 4
 class Files:
     """The file transfers of one account, which all use the same work shell."""
 
-    def __init__(self, connections: ConnectionPool, shell: RemoteShell, pid_scope: str) -> None:
+    def __init__(self, connections: ConnectionPool, shell: RemoteShell, probe: Probe) -> None:
         self._connections = connections
         self._shell = shell
-        self._pid_scope = pid_scope
+        self._probe = probe
 
     async def put(self, upload: Upload, mode: int | None, then: str = "") -> ExecResult | None:
         """Replace a file atomically; see :class:`ChainingTarget` for ``then``."""
         env = write_variables(upload, mode, await self._temporary_name())
+        if upload.is_compressible and self._probe.has_gzip:
+            env |= {"Z": "gzip -dc", "H": await upload.digest()}
+            packed = await asyncio.to_thread(gzip_bytes, upload.read(upload.size))
+            upload = Upload(upload.path, packed)
         if upload.size <= MAX_INLINE_BYTES:
             return await self._put_inline(upload, env, then)
         return await self._put_streamed(upload, env, then)
@@ -107,7 +113,7 @@ class Files:
         The stream replaces the destination only within its lease. If it takes longer, a request to
         the work shell does that.
         """
-        env["H"] = await upload.digest()
+        env["H"] = env.get("H") or await upload.digest()
         out = LineReader("out", None, DEFAULT_KEEP_BYTES)
         result: ExecResult | None = None
         is_late = False
@@ -191,7 +197,7 @@ class Files:
 
     async def _temporary_name(self) -> str:
         await self._shell.start()
-        return temporary_name(self._pid_scope, self._shell.pid)
+        return temporary_name(self._probe.pid_scope, self._shell.pid)
 
     async def _run(self, command: Command, path: str) -> str:
         """Run a step of writing ``path`` and return its output. Raises if the step fails."""

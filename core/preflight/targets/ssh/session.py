@@ -224,4 +224,4 @@ class PosixSession:
 
     async def _files_for(self, become: Become | None) -> Files:
         shell = (await self._pool(become)).first
-        return Files(self._connections, shell, self._probe.pid_scope)
+        return Files(self._connections, shell, self._probe)

@@ -9,31 +9,41 @@ from collections.abc import Generator, Sequence
 from preflight.errors import TargetError
 from preflight.interfaces.target import Sink, Source
 from preflight.interfaces.transfers import Part, current_meter
+from preflight.system.gzip_stream import gzip_bytes
 from preflight.targets.transfer import Download, Upload, read_part
+from preflight.targets.windows import scripts
 from preflight.targets.windows.frames import CHUNK_BYTES, chunks
 from preflight.targets.windows.session import Request, Session
 
 _READ_BYTES = 8 * CHUNK_BYTES
+_MIN_SAVED_BYTES = 200  # less is not worth the time that the agent takes to unpack a piece
 _WINDOW_BYTES = 2 * 1024 * 1024
 """The most unacknowledged download data, which bounds memory when the sink is slow."""
 
 
 async def put(session: Session, path: str, data: bytes | Source) -> None:
     """Upload a file, verify its checksum, and replace ``path`` with it atomically."""
-    upload = Upload(path, data)
+    upload, meter = Upload(path, data), current_meter()
     digest = hashlib.sha256()
+    needs = [scripts.load("gunzip")] if upload.is_compressible else []
+
+    async def next_requests() -> list[Request]:
+        if not upload.is_compressible:
+            digest.update(block := await upload.next_block(_READ_BYTES))
+            return [("data", chunk) for chunk in chunks(block)]
+        digest.update(block := upload.read(meter.transfers.block_bytes(_READ_BYTES)))
+        batch = await asyncio.to_thread(lambda: [_compressed(chunk) for chunk in chunks(block)])
+        await meter.admit(_content_bytes(batch))
+        return batch
+
     try:
-        async with session.operation(on_kill=current_meter().report_kill) as operation:
-            block = await upload.next_block(_READ_BYTES)
-            requests: list[Request] = [("put", {"path": path})]
-            while block and not operation.ended.done():
-                digest.update(block)
-                requests += [("data", chunk) for chunk in chunks(block)]
-                block = await upload.next_block(_READ_BYTES)
-                if block:
-                    await session.send(operation, *requests)
-                    requests = []
-            await session.send(operation, *requests, ("done", {"sha256": digest.hexdigest()}))
+        async with session.operation(on_kill=meter.report_kill) as operation:
+            requests: list[Request] = [("put", {"path": path}), *await next_requests()]
+            while not operation.ended.done() and (following := await next_requests()):
+                await session.send(operation, *requests, needs=needs)
+                requests = following
+            requests.append(("done", {"sha256": digest.hexdigest()}))
+            await session.send(operation, *requests, needs=needs)
             await operation.result()
     except TargetError as exc:
         raise TargetError(f"can't write {path!r}: {exc.message}", exc.reason) from exc
@@ -43,12 +53,13 @@ async def put_parts(session: Session, folder: str, parts: Sequence[Part]) -> Non
     """Write parts of files in one operation, so that small files share a round trip."""
     meter = current_meter()
     batches = _part_requests(parts, meter.transfers.block_bytes(_READ_BYTES))
+    needs = [scripts.load("gunzip")] if any(part.via_gzip for part in parts) else []
     async with session.operation() as operation:
-        await session.send(operation, ("parts", {"folder": folder}))
+        await session.send(operation, ("parts", {"folder": folder}), needs=needs)
         while not operation.ended.done() and (
             batch := await asyncio.to_thread(next, batches, None)
         ):
-            await meter.admit(sum(len(payload) for verb, payload in batch if verb == "data"))
+            await meter.admit(_content_bytes(batch))
             await session.send(operation, *batch)
         await operation.result()
 
@@ -59,12 +70,21 @@ def _part_requests(parts: Sequence[Part], batch_bytes: int) -> Generator[list[Re
     for part in parts:
         batch.append(("part", {"name": part.name, "offset": part.offset}))
         for chunk in read_part(part, CHUNK_BYTES):
-            batch.append(("data", chunk))
+            batch.append(_compressed(chunk) if part.via_gzip else ("data", chunk))
             size += len(chunk)
             if size >= batch_bytes:
                 yield batch
                 batch, size = [], 0
     yield [*batch, ("part", b"")]
+
+
+def _compressed(chunk: bytes) -> Request:
+    packed = gzip_bytes(chunk)
+    return ("gzip", packed) if len(chunk) - len(packed) >= _MIN_SAVED_BYTES else ("data", chunk)
+
+
+def _content_bytes(requests: Sequence[Request]) -> int:
+    return sum(len(payload) for _, payload in requests if isinstance(payload, bytes))
 
 
 async def get(session: Session, path: str, *, into: Sink | None, limit_bytes: int | None) -> bytes:

@@ -32,7 +32,8 @@ async def test_listing_keeps_its_content_errors_and_bound(has_gzip, bench, tmp_p
     assert (tree.entries.keys(), tree.has_gzip) == (plain.entries.keys(), has_gzip)
     with pytest.raises(ModuleError, match="is not a directory"):
         await folders.scan(f"{dest}/é 1", Excludes([]))
-    monkeypatch.setattr(posix, "_MAX_LISTING_BYTES", 4000)
+    monkeypatch.setattr(posix, "MAX_LISTING_BYTES", 4000)
+    monkeypatch.setattr("preflight.modules.support.transfer.folders.MAX_LISTING_BYTES", 4000)
     with pytest.raises(ModuleError, match="too many files"):
         await folders.scan(str(dest), Excludes([]))
 
@@ -47,12 +48,13 @@ async def test_only_what_gains_is_compressed(has_gzip, bench, tmp_path):
     bench.target.is_local, bench.target.put_parts = False, recorded
     for files in (
         {"alone.js": TEXT},
-        {"a.js": TEXT, "empty.js": b"", "a.jpg": TEXT},
+        {"a.js": TEXT[1:], "empty.js": b"", "a.jpg": TEXT[2:]},
         {"noise.bin": os.urandom(100_000)},
+        {"beside.js": TEXT * 3, "film.mp4": os.urandom(2_000_000)},
         {"tiny.js": TEXT[:60_000]},
     ):
         src = write_tree(tmp_path / "src", files)
         result = await bench.apply("sync", src="src", dest=str(tmp_path / "dest"))
         assert read_tree(tmp_path / "dest") == read_tree(src)
         assert result.message.endswith(" sent") == ("tiny.js" not in files)
-    assert compressed == ({"alone.js", "a.js", "empty.js"} if has_gzip else set())
+    assert compressed == ({"alone.js", "a.js", "empty.js", "beside.js"} if has_gzip else set())

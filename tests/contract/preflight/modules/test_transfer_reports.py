@@ -140,7 +140,7 @@ async def test_warns_of_private_files_that_become_readable(bench, task):
     assert not bench.lines
 
 
-@pytest.mark.parametrize(("size", "to_send"), [(MIB, 0), (MIB - 1, MIB - 1)])
+@pytest.mark.parametrize(("size", "to_send"), [(64_000, 0), (63_999, 63_999)])
 async def test_check_leaves_out_renames_that_are_not_sent(bench, task, size, to_send):
     write_tree(bench.folder, dict.fromkeys(["src/new.mp4", "dest/new.mp4"], FILM[:size]))
     await bench.check("sync", **task)

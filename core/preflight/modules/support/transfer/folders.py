@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import zlib
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
 
+from preflight.errors import ModuleError
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.tree import Tree
+from preflight.system.gzip_stream import GZIP_FORMAT
 
 T = TypeVar("T")
+
+MAX_LISTING_BYTES = 64 * 1024 * 1024
+TOO_MANY_FILES = "it has too many files; sync its subfolders separately"
 
 _BATCH_ITEMS = 2000
 _BATCH_CHARS = 200_000
@@ -78,6 +84,10 @@ class Folders(Protocol):
         """Return the SHA-256 of each file. With ``flush``, also force the files to disk."""
         ...
 
+    async def read_back(self, staging: str, names: Sequence[str]) -> tuple[Tree, list[str]]:
+        """List a staging folder, and then flush and hash these files, of which there are some."""
+        ...
+
     async def open_staging(self, path: str) -> Tree:
         """List a staging folder, after creating it and its parents if necessary."""
         ...
@@ -111,3 +121,15 @@ def batches(items: Sequence[T]) -> Iterator[list[T]]:
             batch, chars = [], 0
     if batch:
         yield batch
+
+
+def unpack_listing(gzipped: bytes, error: str) -> bytes:
+    """Return a listing of bounded size, or raise a ``ModuleError`` that starts with ``error``."""
+    unpacker = zlib.decompressobj(GZIP_FORMAT)
+    try:
+        listing = unpacker.decompress(gzipped, MAX_LISTING_BYTES)
+    except zlib.error as exc:
+        raise ModuleError(f"{error}: the output of gzip is damaged") from exc
+    if not unpacker.eof:
+        raise ModuleError(f"{error}: {TOO_MANY_FILES}")
+    return listing

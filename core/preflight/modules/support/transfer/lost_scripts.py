@@ -1,7 +1,7 @@
 """Report the scripts that a transfer lost with its connection only if the transfer fails.
 
-They write the same bytes to the same places as the attempt that follows. Once the files are
-verified, there is nothing for the operator to do about them.
+They only read, or write the same bytes to the same places as the attempt that follows. Once that
+has succeeded, there is nothing for the operator to do about them.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ from preflight.events import Change
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.transfer.delta.bases import WORTHWHILE_BYTES, OldFiles
+from preflight.modules.support.transfer.delta.bases import SMALL_BYTES, OldFiles
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
 from preflight.modules.support.transfer.staging import disk_bytes, staged_name
@@ -228,7 +228,7 @@ class SyncPlan:
         copies = {
             self.files[part]: part.size for part in missing if self.files[part] in old_digests
         }
-        if sum(copies.values()) < WORTHWHILE_BYTES:
+        if sum(copies.values()) < SMALL_BYTES:
             return sum(missing.values())
         return sum(size for part, size in missing.items() if self.files[part] not in copies)
 

@@ -5,7 +5,7 @@ Each operation is one ``sh`` script. A transfer uses them in this order:
 1. ``scan`` lists the destination with ``find`` and ``stat``, and ``digests`` hashes the files that
    may differ. From that, ``plan.py`` works out a :class:`Commit`.
 2. ``open_staging`` creates a private folder in the destination. The transport fills it, or ``copy``
-   does for sources on the target, and ``digests`` verifies it; see ``staging.py``.
+   does for sources on the target, and ``read_back`` verifies it; see ``staging.py``.
 3. ``commit`` runs the commands of :func:`_commit_commands`, up to the first that fails: it removes
    what is in the way, creates folders, gives the staged files their permissions, renames them into
    place, corrects the permissions of other files, and deletes. ``commit_file`` renames one file.
@@ -22,7 +22,6 @@ from __future__ import annotations
 import posixpath
 import re
 import stat
-import zlib
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
@@ -36,7 +35,14 @@ from preflight.modules.support.params import quote_path
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import NEED, expect, fields
 from preflight.modules.support.transfer.excludes import Excludes, Glob
-from preflight.modules.support.transfer.folders import Access, Commit, batches
+from preflight.modules.support.transfer.folders import (
+    MAX_LISTING_BYTES,
+    TOO_MANY_FILES,
+    Access,
+    Commit,
+    batches,
+    unpack_listing,
+)
 from preflight.modules.support.transfer.tree import (
     STAGING_NAME,
     TEMPORARY_NAME,
@@ -57,9 +63,7 @@ from preflight.scripting.posix import (
     mode_for_other_group,
 )
 from preflight.sources.digest_cache import TIMESTAMP_RESOLUTION_S
-from preflight.system.gzip_stream import GZIP_FORMAT
 
-_MAX_LISTING_BYTES = 64 * 1024 * 1024
 _MAX_ARGUMENTS = 500
 _GZIP_MAGIC = b"\x1f\x8b"
 _ONLY_VANISHED = re.compile(rb"((find|stat): .*\./.*: No such file or directory\n)++")
@@ -212,18 +216,22 @@ class PosixFolders:
         return {name for name in names if dest.nearest(name) in closed}
 
     async def digests(self, root: str, names: Sequence[str], *, flush: bool = False) -> list[str]:
-        script = _DIGESTS
-        if flush:  # while hashing; for many files, flushing the whole file system is faster
-            what = quote_path(names[0]) if len(names) == 1 else "-f ."
-            script = f"\n(flush {what} || flush || :) &{script}wait $!"
-        script = f"enter {quote(root)}{script}"
+        script = _digests_script(root, names, flush=flush)
         digests: list[str] = []
         for batch in batches(names):
             output = await self._run(script, f"cannot hash the files in {root}", batch)
-            digests += [line.lstrip("\\")[:64] for line in output.split("\n")[:-1]]
-        if len(digests) != len(names):
-            raise ModuleError(f"cannot hash the files in {root}: the output is incomplete")
+            digests += _parse_digests(output, root, batch)
         return digests
+
+    async def read_back(self, staging: str, names: Sequence[str]) -> tuple[Tree, list[str]]:
+        """Let the listing share the round trip of the first digests."""
+        first = next(batches(names))
+        script = f"(p={quote_path(staging)}; set --{_SCAN}) </dev/null || exit\necho ///\n"
+        script += _digests_script(staging, names, flush=True)
+        output = await self._run(script, f"cannot hash the files in {staging}", first)
+        listing, _, hashes = output.partition("\n///\n")
+        rest = await self.digests(staging, names[len(first) :], flush=True)
+        return self._parse(listing), _parse_digests(hashes, staging, first) + rest
 
     async def open_staging(self, path: str) -> Tree:
         """Create and list a private staging folder."""
@@ -303,19 +311,14 @@ class PosixFolders:
         self, script: str, error: str, names: Sequence[str] = (), *, in_use: bool = False
     ) -> str:
         stdin = "".join(f"./{name}\0" for name in names).encode("utf-8", "surrogateescape")
-        result = await self._ctx.exec(PROLOGUE + script, stdin=stdin, keep_bytes=_MAX_LISTING_BYTES)
+        result = await self._ctx.exec(PROLOGUE + script, stdin=stdin, keep_bytes=MAX_LISTING_BYTES)
         if not (in_use and result.exit_code == 1 and _ONLY_VANISHED.fullmatch(result.stderr)):
             expect(result, error, prefer=("./",))
-        output, is_complete = result.stdout, not result.truncated
-        if is_complete and output.startswith(_GZIP_MAGIC):
-            unpacker = zlib.decompressobj(GZIP_FORMAT)
-            try:
-                output = unpacker.decompress(output, _MAX_LISTING_BYTES)
-            except zlib.error as exc:
-                raise ModuleError(f"{error}: the output of gzip is damaged") from exc
-            is_complete = unpacker.eof
-        if not is_complete:
-            raise ModuleError(f"{error}: it has too many files; sync its subfolders separately")
+        if result.truncated:
+            raise ModuleError(f"{error}: {TOO_MANY_FILES}")
+        output = result.stdout
+        if output.startswith(_GZIP_MAGIC):
+            output = unpack_listing(output, error)
         return output.decode("utf-8", "surrogateescape")
 
     def _parse(self, output: str) -> Tree:
@@ -357,6 +360,21 @@ class PosixFolders:
             top = tree.entries.pop("")
             tree.device, tree.mode, tree.uid = top.device, top.mode, top.uid
         return tree
+
+
+def _digests_script(root: str, names: Sequence[str], *, flush: bool) -> str:
+    script = _DIGESTS
+    if flush:  # while hashing; for many files, flushing the whole file system is faster
+        what = quote_path(names[0]) if len(names) == 1 else "-f ."
+        script = f"\n(flush {what} || flush || :) &{script}wait $!"
+    return f"enter {quote(root)}{script}"
+
+
+def _parse_digests(output: str, root: str, names: Sequence[str]) -> list[str]:
+    digests = [line.lstrip("\\")[:64] for line in output.split("\n")[:-1]]
+    if len(digests) != len(names):
+        raise ModuleError(f"cannot hash the files in {root}: the output is incomplete")
+    return digests
 
 
 def _other_top_folders(names: Collection[str]) -> str:

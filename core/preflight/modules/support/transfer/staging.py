@@ -2,8 +2,7 @@
 
 A staged file is named after its content, so its length is all that an upload needs to resume.
 Nothing leaves the folder before its checksum is verified. That includes the
-files that ``delta/`` builds from what the target already has. An update too small for its round
-trips is only piped through ``gzip``, which needs none.
+files that ``delta/`` builds from what the target already has. For the rest, see ``small_files.py``.
 """
 
 from __future__ import annotations
@@ -23,18 +22,18 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import CONNECTION_LOST, Meter, Part, StagingTarget
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.inspection import PathState
-from preflight.modules.support.transfer.delta.bases import WORTHWHILE_BYTES, OldFiles, is_media
-from preflight.modules.support.transfer.delta.compression import is_compressible
+from preflight.modules.support.transfer.delta.bases import SMALL_BYTES, WORTHWHILE_BYTES, OldFiles
 from preflight.modules.support.transfer.delta.patcher import PAYLOAD_PREFIX
 from preflight.modules.support.transfer.digests import remember_digest
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import Folders
 from preflight.modules.support.transfer.lost_scripts import LostScripts
 from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.reconnecting import reconnecting
+from preflight.modules.support.transfer.small_files import parts_to_gzip
 from preflight.modules.support.transfer.tree import STAGING_NAME, Entry, Tree
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.listing import first_few
-from preflight.system.threads import run_in_thread
 from preflight.text import format_bytes
 
 if TYPE_CHECKING:
@@ -43,7 +42,6 @@ if TYPE_CHECKING:
 RECONNECT_S = 120.0
 """The time for which a transfer keeps reconnecting without making progress."""
 
-_SMALL_BYTES = 64_000  # less is neither compressed nor reported
 _NAMED_FOLDERS = 5
 _MAX_PAUSE_S = 15.0
 _COPY_BYTES = 64 * 1024 * 1024  # copied on the target between two updates of the progress
@@ -121,7 +119,9 @@ async def upload_file(
 
     Returns the value for :func:`with_sent`.
     """
-    real_path = path if is_windows(ctx) else await PosixFolders(ctx).follow_link(path)
+    real_path = path
+    if not is_windows(ctx):
+        real_path = await reconnecting(lambda ctx: PosixFolders(ctx).follow_link(path), ctx)
     staging = staging_beside(real_path, ctx)
     part = Part(staged_name(split_path(real_path, ctx)[1], sha256), source, size)
     old_files = _as_old_files(old, part, ctx) if old else None
@@ -171,11 +171,11 @@ class Staging:
         self._total_bytes = sum(part.size for part in files)
         self._sender: Sender | None = None
         crosses_line = ctx.is_remote and not remote
-        self._old = old if crosses_line and self._total_bytes >= _SMALL_BYTES else None
-        if old and crosses_line and self._total_bytes >= WORTHWHILE_BYTES:
+        self._old = old if crosses_line and self._total_bytes >= SMALL_BYTES else None
+        if self._old and (self._total_bytes >= WORTHWHILE_BYTES or _may_copy(files, self._old)):
             from preflight.modules.support.transfer.delta import sender  # few runs need it
 
-            self._sender = sender.Sender(files, old, self._folders, ctx)
+            self._sender = sender.Sender(files, self._old, self._folders, ctx)
 
     async def fill(self) -> Tree:
         """Transfer and verify all files, and return the listing of the folder."""
@@ -230,14 +230,15 @@ class Staging:
         if self._remote:
             await self._copy(before.root, missing, meter)
         else:
-            await self._send(before.root, lengths, meter, await self._names_to_gzip(before))
+            await self._send(before.root, lengths, meter, has_gzip=before.has_gzip)
         with unwrap_exception_group():
             async with asyncio.TaskGroup() as group:
                 if self._sender:  # the controller is idle while the target hashes
                     group.create_task(self._sender.prepare_lists())
-                staged = await folders.scan(before.root) if missing else before
                 names = [part.name for part in self._files]
-                digests = await folders.digests(staged.root, names, flush=True)
+                staged, digests = before, list[str]()
+                if names:
+                    staged, digests = await folders.read_back(before.root, names)
         damaged = [
             part
             for part, digest in zip(self._files, digests, strict=True)
@@ -290,31 +291,23 @@ class Staging:
     def _may_resume(self, name: str) -> bool:
         return self._sender is not None and name.startswith(PAYLOAD_PREFIX)
 
-    async def _names_to_gzip(self, staged: Tree) -> set[str]:
-        """Choose the staged files that the transport compresses."""
-        if self._sender or not (self._old and staged.has_gzip):
-            return set()
-        media = {part for name, part in self._old.moves.items() if is_media(name)}
-        parts = [part for part in self._files if part.name not in media]
-        if sum(part.size for part in parts) >= _SMALL_BYTES:
-            with suppress(OSError):  # the upload reports it
-                if await run_in_thread(lambda: is_compressible(parts)):
-                    return {part.name for part in parts}
-        return set()
-
     async def _send(
-        self, folder: str, lengths: dict[str, int], meter: Meter, to_gzip: set[str]
+        self, folder: str, lengths: dict[str, int], meter: Meter, *, has_gzip: bool
     ) -> None:
         async def upload(files: Iterable[Part]) -> None:
-            parts = [
-                part._replace(via_gzip=part.name in to_gzip) for part in _unsent(files, lengths)
-            ]
+            parts, to_gzip = _unsent(files, lengths), set[Part]()
+            if self._old and has_gzip:
+                names = {staged: name for name, staged in self._old.moves.items()}
+                to_gzip = await parts_to_gzip({part: names[part.name] for part in parts})
+            parts = [part._replace(via_gzip=part in to_gzip) for part in parts]
             meter.expect(sum(part.size - part.offset for part in parts))
             if parts:
                 target = cast("StagingTarget", self._ctx.target)
                 with meter.uploading(parts):
                     await target.put_parts(folder, parts, become=self._ctx.become)
                 lengths.update({part.name: part.size for part in parts})
+            if to_gzip:
+                meter.expect(0)
 
         if self._sender:
             await self._sender.build(folder, lengths)
@@ -322,8 +315,6 @@ class Staging:
                 await upload(part for part in self._files if part not in duplicates)
                 await self._sender.copy_duplicates(folder, lengths)
         await upload(self._files)
-        if to_gzip:
-            meter.expect(0)
 
     async def _copy(self, folder: str, parts: Sequence[Part], meter: Meter) -> None:
         start = size = 0
@@ -333,6 +324,11 @@ class Staging:
                 await self._folders.copy(folder, parts[start:end])
                 meter.count(size)
                 start, size = end, 0
+
+
+def _may_copy(files: Iterable[Part], old: OldFiles) -> bool:
+    sizes = {entry.size for entry in old.dest.entries.values()}
+    return sum(part.size for part in files if part.size in sizes) >= SMALL_BYTES
 
 
 def _unsent(files: Iterable[Part], lengths: Mapping[str, int]) -> list[Part]:

@@ -1,5 +1,5 @@
 # List a folder recursively, without entering links or the folders that match a wildcard to skip.
-# If "only" has names, no other top folder is entered.
+# If "only" has names, no other top folder is entered. A long list is compressed.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: missing
@@ -87,4 +87,14 @@ if (-not $drive.StartsWith('\\')) {
     $free = ([IO.DriveInfo]$drive).AvailableFreeSpace
 }
 $protected = [bool](Test-SystemFolder $root)
-Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); free_bytes = $free; protected = $protected; unreadable = $unreadable.ToArray() }
+$gzipped = ''
+if ($entries.Count -gt 20) {
+    $bytes = [Text.Encoding]::UTF8.GetBytes($entries -join "`0")
+    $buffer = [IO.MemoryStream]::new()
+    $writer = [IO.Compression.GZipStream]::new($buffer, [IO.Compression.CompressionMode]::Compress)
+    $writer.Write($bytes, 0, $bytes.Length)
+    $writer.Close()
+    $gzipped = [Convert]::ToBase64String($buffer.ToArray())
+    $entries.Clear()
+}
+Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); gzipped = $gzipped; free_bytes = $free; protected = $protected; unreadable = $unreadable.ToArray() }

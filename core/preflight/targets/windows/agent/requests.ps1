@@ -99,6 +99,10 @@ function Stop-Operation([string]$Op, [bool]$Force) {
 }
 
 function Invoke-Request([string]$Op, [string]$Verb, [byte[]]$Payload) {
+    if ($Verb -eq 'gzip') {
+        $Payload = (& ([ScriptBlock]::Create($Scripts['gunzip'])) $Payload).ToArray()
+        $Verb = 'data'
+    }
     if ($Verb -eq 'data') {
         if ($Uploads.ContainsKey($Op)) {
             Add-Upload $Op $Payload

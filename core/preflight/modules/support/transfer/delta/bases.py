@@ -10,6 +10,9 @@ from typing import NamedTuple
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.tree import STAGING_NAME, Tree
 
+SMALL_BYTES = 64_000
+"""Less is not copied from old files, compressed or reported."""
+
 WORTHWHILE_BYTES = 1024 * 1024
 """To save less than this is not worth further round trips."""
 
@@ -62,7 +65,7 @@ def possible_copies(files: Sequence[NewFile], old: OldFiles) -> list[str]:
     """Return the old files that have the size of a new one."""
     sizes = _file_sizes(old.dest)
     common = set(sizes.values()) & {file.part.size for file in files}
-    if not is_worthwhile([file for file in files if file.part.size in common]):
+    if sum(file.part.size for file in files if file.part.size in common) < SMALL_BYTES:
         return []
     return [name for name, size in sizes.items() if size in common]
 
