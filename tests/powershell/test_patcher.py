@@ -5,13 +5,13 @@ import gzip
 import os
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import HealthCheck, example, given, settings
 
 from preflight.errors import PreflightError
 from preflight.modules.support.transfer.delta.patcher import Step
 from preflight.modules.windows import patcher
 from preflight.modules.windows.patcher import WindowsPatcher
-from tests.support.delta import check_scenario, scenarios
+from tests.support.delta import SEEDED, check_scenario, scenarios
 from tests.support.folders import read_tree, write_tree
 from tests.support.two_releases import two_releases
 from tests.support.windows.targets import shares_powershell
@@ -22,6 +22,7 @@ STORE = r"C:\Users\operator\AppData\Local\preflight\chunks"
 EXAMPLES = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))
 
 
+@example(scenario=SEEDED)
 @given(scenario=scenarios)
 @settings(
     max_examples=EXAMPLES, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck)

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.support.transfer import staging
-from preflight.modules.support.transfer.delta import bases, patches, sender
+from preflight.modules.support.transfer.delta import bases, blocks, patches, sender
 from tests.support.folders import read_tree, write_tree
 
 _SIZE = 600_000
@@ -30,6 +30,7 @@ class Scenario(NamedTuple):
     cuts: set[int]  # the numbers of the uploads that break off
     meanwhile: str  # what happens to the old file
     task: str
+    is_seeded: bool = False  # the old file was copied by hand, and so has no chunk list
 
 
 _places = st.integers(0, _SIZE)
@@ -40,7 +41,11 @@ scenarios = st.builds(
     st.lists(st.tuples(_verbs, _places, st.integers(1, 120_000), _places), min_size=1, max_size=4),
     st.sets(st.integers(1, 4), max_size=2),
     st.sampled_from(["", "", "overwritten", "truncated", "deleted"]),
-    st.sampled_from(["sync", "renaming sync", "file"]),
+    st.sampled_from(["sync", "renaming sync", "file", "renaming file"]),
+    st.booleans(),
+)
+SEEDED = Scenario(
+    1001, [("insert", 0, 7, 9), ("move", 300_000, 90_000, 0)], {1}, "", "renaming file", True
 )
 
 
@@ -72,9 +77,9 @@ def _disturb(path: Path, how: str) -> None:
 async def check_scenario(bench, scenario: Scenario, dest: Path, dest_on_target: str) -> None:
     """Deploy a file to the folder ``dest`` and update it, from a controller without a cache."""
     chance, target, src = random.Random(scenario.seed), bench.ctx.target, bench.folder / "src"
-    old = mixed_bytes(chance, _SIZE)
+    old = mixed_bytes(chance, _SIZE + scenario.is_seeded)  # no earlier scenario has left its list
     new, name = _edited(old, scenario, chance), "game's $1.pak"
-    new_name = "game 2.pak" if scenario.task == "renaming sync" else name
+    new_name = "game's $2.pak" if "renaming" in scenario.task else name
     put_parts, uploads = target.put_parts, []
 
     async def deploy(name, data):
@@ -82,11 +87,10 @@ async def check_scenario(bench, scenario: Scenario, dest: Path, dest_on_target: 
             shutil.rmtree(folder, ignore_errors=True)
         write_tree(src, {name: data})
         bench.change_context(transfers=Transfers(checksum=True))
-        if scenario.task == "file":
+        if "file" in scenario.task:
             await bench.apply("file", src=f"src/{name}", dest=f"{dest_on_target}/{name}")
         else:
             await bench.apply("sync", src="src", dest=dest_on_target, delete=True)
-        assert read_tree(dest) == {name: data}
 
     async def unreliable(folder, parts, *, become=None):
         uploads.append(sum(part.size - part.offset for part in parts))
@@ -107,10 +111,19 @@ async def check_scenario(bench, scenario: Scenario, dest: Path, dest_on_target: 
         patch.setattr(staging, "WORTHWHILE_BYTES", 100_000)
         patch.setattr(staging, "_MAX_PAUSE_S", 0)
         patch.setattr(sender, "_outruns_compression", lambda *_: False)
-        await deploy(name, old)
+        patch.setattr(blocks, "MIN_BLOCK_BYTES", _LARGEST_CHUNK // 2)
+        if scenario.is_seeded:
+            write_tree(dest, {name: old})
+        else:
+            await deploy(name, old)
+        assert read_tree(dest) == {name: old}
         patch.setattr(patches, "PAYLOAD_BYTES", 100_000)
         patch.setattr(target, "put_parts", unreliable)
         await deploy(new_name, new)
+    if scenario.task == "renaming file":
+        assert scenario.meanwhile or (dest / name).read_bytes() == old
+        (dest / name).unlink(missing_ok=True)
+    assert read_tree(dest) == {new_name: new}
     if not scenario.meanwhile:
         inserted = sum(size for verb, _, size, _ in scenario.edits if verb == "insert")
         spare = (4 * len(scenario.edits) + 2 * len(scenario.cuts)) * _LARGEST_CHUNK

@@ -9,7 +9,13 @@ from itertools import groupby
 import msgspec
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.transfer.delta.patcher import STORE_BYTES, Step, Survey
+from preflight.modules.support.transfer.delta.patcher import (
+    HEAD_BYTES,
+    STORE_BYTES,
+    Blocks,
+    Step,
+    Survey,
+)
 from preflight.modules.support.transfer.folders import batches
 from preflight.modules.windows.support.scripted import run_check, script
 
@@ -18,6 +24,10 @@ _PIECE_BYTES = 1024 * 1024  # of a chunk list, so that a request stays within Po
 
 class _Stored(msgspec.Struct):
     lists: list[bytes]
+
+
+class _Divided(msgspec.Struct):
+    files: list[Blocks]
 
 
 class WindowsPatcher:
@@ -31,6 +41,15 @@ class WindowsPatcher:
         for batch in batches(names):
             lists += (await run_check("chunk-lists", {"names": batch}, _Stored, self._ctx)).lists
         return Survey(can_patch=True, can_gunzip=True, lists=b"".join(lists))
+
+    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+        query = {
+            "paths": paths,
+            "blocks": count,
+            "head_bytes": HEAD_BYTES,
+            "with_digests": with_digests,
+        }
+        return (await run_check("blocks", query, _Divided, self._ctx)).files
 
     async def patch(self, staging: str, payload: str, steps: Sequence[Step]) -> None:
         """Send each path once, since thousands of steps may use it."""

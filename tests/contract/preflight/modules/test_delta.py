@@ -7,11 +7,11 @@ import shutil
 import sys
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import HealthCheck, example, given, settings
 
-from preflight.modules.support.transfer.delta import cache, chunks, patches, posix, sender
+from preflight.modules.support.transfer.delta import blocks, cache, chunks, patches, posix, sender
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
-from tests.support.delta import check_scenario, mixed_bytes, scenarios
+from tests.support.delta import SEEDED, check_scenario, mixed_bytes, scenarios
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
 
@@ -38,6 +38,7 @@ def deploy(tmp_path, stores, monkeypatch):
         src, sent = tmp_path / f"src-{to}", []
         shutil.rmtree(src, ignore_errors=True)
         write_tree(src, files)
+        kept = read_tree(tmp_path / to) if module == "file" and (tmp_path / to).exists() else {}
         async with workbench(tmp_path) as bench:
             put_parts = bench.target.put_parts
 
@@ -52,7 +53,7 @@ def deploy(tmp_path, stores, monkeypatch):
             else:
                 await bench.apply("sync", src=str(src), dest=str(tmp_path / to), delete=True)
             run.scripts = bench.target.exec_count
-        assert read_tree(tmp_path / to) == read_tree(src)
+        assert read_tree(tmp_path / to) == kept | read_tree(src)
         return sum(sent)
 
     return run
@@ -74,6 +75,7 @@ def test_the_result_is_exact(tmp_path, stores, monkeypatch, busybox):
             await check_scenario(bench, scenario, tmp_path / "dest", str(tmp_path / "dest"))
 
     @settings(max_examples=15, deadline=None, derandomize=True, suppress_health_check=HealthCheck)
+    @example(SEEDED)
     @given(scenarios)
     def check(scenario):
         asyncio.run(run(scenario))
@@ -85,6 +87,28 @@ async def test_films_are_sent_once_and_not_processed(deploy, stores):
     assert await deploy({"a.mp4": OLD, "twin.mp4": OLD, "b.mp4": NEW}) == len(OLD + NEW)
     assert await deploy({"a.mp4": NEW, "b.mp4": OLD, "en/copy.mp4": OLD}) == 0
     assert not (stores / "delta").exists()
+
+
+async def test_a_film_is_searched_once_and_only_if_it_resembles_the_old(deploy, monkeypatch):
+    searches, film = record_calls(monkeypatch, blocks, "compare_blocks"), os.urandom(5 * MB)
+    for to in "ab":
+        await deploy({"a.mp4": film}, to)
+        assert await deploy({"a.mp4": film[:500] + b"a title" + film[500:]}, to) < 140_000
+    assert await deploy({"a.mp4": film[:500] + film[:499:-1]}, "a") == len(film)
+    assert len(searches) == 1
+
+
+async def test_repetitive_content_is_searched_in_linear_time(deploy, tmp_path, monkeypatch):
+    write_tree(tmp_path / "dest", {"a.pak": (bytes(99_999) + b"1") * 20})
+    hashed = record_calls(monkeypatch, blocks._Search, "_digest")
+    await deploy({"a.pak": bytes(2 * MB)})
+    assert 0 < len(hashed) < 20
+
+
+async def test_file_reuses_a_copy_or_another_version_in_its_folder(deploy):
+    await deploy({"lib.so.1.9": OLD}, module="file")
+    assert await deploy({"copy.bin": OLD}, module="file") == 0
+    assert await deploy({"lib.so.2": NEW}, module="file") < 50_000
 
 
 async def test_many_files_are_compressed_unless_the_line_is_fast(deploy, monkeypatch):
@@ -156,7 +180,7 @@ async def test_a_change_is_worked_out_once(deploy, monkeypatch):
 
 
 @pytest.mark.parametrize("lost", ["chunks", "delta", "library"])
-async def test_one_whole_copy_makes_up_for_a_loss(deploy, stores, monkeypatch, lost):
+async def test_one_update_makes_up_for_a_loss(deploy, stores, monkeypatch, lost):
     with monkeypatch.context() as patch:
         if lost == "library":
             patch.setitem(sys.modules, "pyfastcdc", None)
@@ -165,7 +189,7 @@ async def test_one_whole_copy_makes_up_for_a_loss(deploy, stores, monkeypatch, l
         os.truncate(path, 100)
     if lost == "chunks":
         shutil.rmtree(stores / "delta")
-    assert await deploy({"a.pak": NEW}) > MB
+    assert await deploy({"a.pak": NEW}) < (1.7 * MB if lost == "delta" else 50_000)
     assert await deploy({"a.pak": NEW + b"!"}) < 50_000
 
 

@@ -139,7 +139,8 @@ def _as_old_files(old: PathState, part: Part, ctx: TaskContext) -> OldFiles:
     dest = Tree(root=folder)
     if old.sha256:  # a POSIX check does not report the size, which only helps to choose a file
         dest.entries[name] = Entry(kind="file", size=old.size or part.size, sha256=old.sha256)
-    return OldFiles(dest, {name: part.name})
+    is_new_name = old.kind == "missing" and not old.missing_parents
+    return OldFiles(dest, {name: part.name}, may_have_relatives=is_new_name)
 
 
 class Staging:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
@@ -19,6 +20,9 @@ WORTHWHILE_BYTES = 1024 * 1024
 LISTED_BYTES = 128 * 1024
 """No smaller file has a chunk list."""
 
+_SEARCHED_MEDIA_BYTES = 4 * 1024 * 1024
+_VERSION = re.compile(r"[0-9a-f]{7,}|[0-9.]+")  # a hash or a number
+
 # These are compressed already, and change throughout when they are exported again.
 _FILMS = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".wmv", ".mpg", ".mpeg", ".ogv"}
 _PICTURES = {".jpg", ".jpeg", ".png", ".gif", ".webp", ".avif", ".heic"}
@@ -32,6 +36,7 @@ class OldFiles(NamedTuple):
     dest: Tree
     moves: Mapping[str, str]
     unwanted: Collection[str] = ()  # the names that the source lacks
+    may_have_relatives: bool = False  # a single file has a new name, and ``dest`` is not listed yet
 
 
 class NewFile(NamedTuple):
@@ -57,8 +62,26 @@ def is_worth_patching(name: str, size: int) -> bool:
     return size >= WORTHWHILE_BYTES and not is_media(name)
 
 
+def is_worth_searching(file: NewFile) -> bool:
+    """Return whether to look for the blocks of an old version that has no chunk list."""
+    return file.part.size >= (_SEARCHED_MEDIA_BYTES if file.is_media else WORTHWHILE_BYTES)
+
+
 def is_worthwhile(files: Sequence[NewFile]) -> bool:
     return sum(file.part.size for file in files) >= WORTHWHILE_BYTES
+
+
+def relatives(file: NewFile, folder: Tree) -> OldFiles:
+    """Choose the newest file whose name differs only in a version, and the newest of equal size.
+
+    The target has to read them, and the folder may be full of other tasks' files.
+    """
+    sizes, stem = _file_sizes(folder), _VERSION.sub("", file.name)
+    by_age = sorted(sizes, key=lambda name: folder.entries[name].stamp.partition(" ")[2])
+    versions = [name for name in by_age if _VERSION.sub("", name) == stem][-1:]
+    copies = [name for name in by_age if sizes[name] == file.part.size][-1:]
+    entries = {name: folder.entries[name] for name in versions + copies}
+    return OldFiles(Tree(root=folder.root, entries=entries), {file.name: file.part.name}, versions)
 
 
 def possible_copies(files: Sequence[NewFile], old: OldFiles) -> list[str]:
@@ -78,10 +101,10 @@ def old_versions(files: Sequence[NewFile], old: OldFiles) -> dict[NewFile, str]:
     sizes = {name: size for name, size in _file_sizes(old.dest).items() if size >= LISTED_BYTES}
     unwanted: defaultdict[str, list[str]] = defaultdict(list)
     for name in sizes.keys() & old.unwanted:
-        unwanted[extension(name)].append(name)
+        unwanted[_type_of(name)].append(name)
     versions: dict[NewFile, str] = {}
     for file in files:
-        names = [file.name] if file.name in sizes else unwanted[extension(file.name)]
+        names = [file.name] if file.name in sizes else unwanted[_type_of(file.name)]
         if names:
             _, versions[file] = min((abs(sizes[name] - file.part.size), name) for name in names)
     return versions
@@ -92,6 +115,11 @@ def duplicates(files: Sequence[NewFile]) -> dict[NewFile, NewFile]:
     first = {file.sha256: file for file in reversed(files)}
     repeats = [file for file in files if first[file.sha256] != file]
     return {file: first[file.sha256] for file in repeats} if is_worthwhile(repeats) else {}
+
+
+def _type_of(name: str) -> str:
+    """Return the extension, also for a name such as ``libcef.so.1.2``."""
+    return extension(re.sub(r"(\.[0-9]+)+$", "", name))
 
 
 def _file_sizes(dest: Tree) -> dict[str, int]:

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
 
 import msgspec
 
-from preflight.modules.support.transfer.delta import chunks
+from preflight.modules.support.transfer.delta import blocks, chunks
 from preflight.modules.support.transfer.delta.bases import LISTED_BYTES, NewFile, is_worth_patching
 from preflight.modules.support.transfer.delta.cache import Cache
 from preflight.modules.support.transfer.delta.chunks import Range
 from preflight.modules.support.transfer.delta.compression import compressible_files
-from preflight.modules.support.transfer.delta.patcher import BLOCK_BYTES, STORE_BYTES
+from preflight.modules.support.transfer.delta.patcher import BLOCK_BYTES, STORE_BYTES, Blocks
 
 _BATCH_BYTES = 4 * 1024 * 1024
 
@@ -47,10 +47,16 @@ class Lists:
             return []
         old = _intact(old_path.read_bytes())
         new = self._list(file, chunks.chunk_bytes_of(old))
-        path = self._cache.get(
-            ("ranges", old_sha256, file.sha256),
-            lambda: [msgspec.json.encode(chunks.compare_lists(old, new))],
-        )
+        return self._compare(file, old_sha256, lambda: chunks.compare_lists(old, new))
+
+    def ranges_from_blocks(self, file: NewFile, old: Blocks) -> list[Range]:
+        return self._compare(file, old, lambda: blocks.compare_blocks(file.part, old))
+
+    def _compare(
+        self, file: NewFile, old: str | Blocks, compare: Callable[[], list[Range]]
+    ) -> list[Range]:
+        key = "ranges", old, file.sha256
+        path = self._cache.get(key, lambda: [msgspec.json.encode(compare())])
         try:
             return msgspec.json.decode(path.read_bytes(), type=list[Range])
         except msgspec.DecodeError as exc:

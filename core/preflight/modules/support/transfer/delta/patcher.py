@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, Protocol
 
+import msgspec
+
 PAYLOAD_PREFIX = "patch-"
 """Starts the names of payloads in a staging folder."""
 
@@ -13,6 +15,17 @@ STORE_BYTES = 64 * 1024 * 1024
 
 BLOCK_BYTES = 4096
 """Even a short list takes a block of the disk."""
+
+HEAD_BYTES = 96
+"""How much a target reports of the start of each block of an old file."""
+
+
+class Blocks(msgspec.Struct):
+    """The first bytes and the SHA-256 of a file's blocks, which all have this ``size``."""
+
+    size: int
+    heads: list[bytes] = []
+    digests: list[str] = []
 
 
 class Step(NamedTuple):
@@ -41,6 +54,13 @@ class Patcher(Protocol):
 
     async def survey(self, names: Sequence[str]) -> Survey:
         """Read these lists from the store. A missing one is no error."""
+        ...
+
+    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+        """Divide each file into ``count`` blocks, and ignore the remainder.
+
+        A file has no blocks if it is unreadable, or if they would be shorter than their heads.
+        """
         ...
 
     async def patch(self, staging: str, payload: str, steps: Sequence[Step]) -> None:

@@ -6,13 +6,23 @@ import io
 from collections.abc import Mapping, Sequence
 from shlex import quote
 
+from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.script_output import expect
-from preflight.modules.support.transfer.delta.patcher import BLOCK_BYTES, STORE_BYTES, Step, Survey
+from preflight.modules.support.transfer.delta.patcher import (
+    BLOCK_BYTES,
+    HEAD_BYTES,
+    STORE_BYTES,
+    Blocks,
+    Step,
+    Survey,
+)
 from preflight.modules.support.transfer.posix import PROLOGUE
+from preflight.scripting.posix import FAST_SUM, SUM
 
 # GNU and most builds of BusyBox have these flags. BSD and macOS do not.
-_DD = "dd bs=262144 iflag=skip_bytes,count_bytes oflag=seek_bytes conv=notrunc"
+_READ = "dd bs=262144 iflag=skip_bytes,count_bytes"
+_DD = f"{_READ} oflag=seek_bytes conv=notrunc"
 
 # sudo may have kept another account's HOME, in which nothing must be created.
 _STORE = r"""
@@ -38,6 +48,22 @@ LC_ALL=C ls -lnt | while read -r _ _ _ _ size rest; do
 done
 """
 
+# The last dd joins the output, since each write would become a network packet.
+_BLOCKS = rf"""{SUM}
+part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
+for old; do
+  [ -f "$old" ] && [ -r "$old" ] && size=$(stat -L -c %s "$old") || size=0
+  size=$((size / count)) number=0
+  echo $size
+  if [ $with_digests = 1 ] && [ $size -gt 1000000 ]; then{FAST_SUM}fi
+  while [ $size -ge {HEAD_BYTES} ] && [ $number -lt $count ]; do
+    part {HEAD_BYTES}
+    [ $with_digests = 0 ] || part $size | $sum
+    number=$((number + 1))
+  done
+done 2>/dev/null | dd obs=16384
+"""
+
 _PATCH = rf"""
 umask 077
 copy() {{ [ -f "$1" ] && {_DD} if="$1" skip=$2 count=$3 of=$4 seek=$5 2>/dev/null || exit; }}
@@ -55,6 +81,15 @@ class PosixPatcher:
         result = await self._ctx.exec(script, keep_bytes=STORE_BYTES)
         tools, _, lists = result.stdout.partition(b"\n")
         return Survey(b"dd" in tools, b"gzip" in tools, lists)
+
+    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+        variables = f"count={count} with_digests={with_digests:d}"
+        script = f"{variables}; set -- {' '.join(map(quote, paths))}{_BLOCKS}"
+        output = io.BytesIO((await self._ctx.exec(script, keep_bytes=STORE_BYTES)).stdout)
+        try:
+            return [_parse_blocks(output, count, with_digests=with_digests) for _ in paths]
+        except ValueError as exc:
+            raise ModuleError("the report on the old files is incomplete") from exc
 
     async def patch(self, staging: str, payload: str, steps: Sequence[Step]) -> None:
         lines = [f"enter {quote(staging)}; new={payload.removesuffix('.gz')}"]
@@ -84,3 +119,12 @@ class PosixPatcher:
         script = f"room={STORE_BYTES} block={BLOCK_BYTES}{_STORE}{_SAVE}"
         result = await self._ctx.exec(script, stdin=buffer.getvalue())
         expect(result, "cannot store the chunk lists")
+
+
+def _parse_blocks(output: io.BytesIO, count: int, *, with_digests: bool) -> Blocks:
+    blocks = Blocks(int(output.readline()))
+    for _ in range(count if blocks.size >= HEAD_BYTES else 0):
+        blocks.heads.append(output.read(HEAD_BYTES))
+        if with_digests:
+            blocks.digests.append(output.readline()[:64].decode())
+    return blocks

@@ -15,7 +15,7 @@ from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import CONNECTION_LOST, Part, StagingTarget, current_meter
 from preflight.modules.support.by_runtime import ByRuntime
-from preflight.modules.support.transfer.delta import bases
+from preflight.modules.support.transfer.delta import bases, blocks
 from preflight.modules.support.transfer.delta.bases import NewFile, OldFiles
 from preflight.modules.support.transfer.delta.cache import Cache
 from preflight.modules.support.transfer.delta.chunks import Range
@@ -25,7 +25,8 @@ from preflight.modules.support.transfer.delta.patcher import PAYLOAD_PREFIX, Pat
 from preflight.modules.support.transfer.delta.patches import Patch, Recipe, divide
 from preflight.modules.support.transfer.delta.posix import PosixPatcher
 from preflight.modules.support.transfer.digests import known_digests
-from preflight.modules.support.transfer.folders import Folders
+from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.folders import Folders, batches
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.threads import run_in_thread
 
@@ -56,6 +57,7 @@ class Sender:
         self._cache = Cache()
         self._lists = Lists(self._files, self._cache)
         self._old_digests: dict[str, str] = {}
+        self._searched: dict[NewFile, list[Range]] = {}  # outlasts a lost connection
         self._may_compress = True
         self._has_given_up = False
         self._has_built = False
@@ -75,6 +77,7 @@ class Sender:
         """Stage what can be copied, patched or compressed."""
         if not self._has_given_up:
             with self._optional("copy old files"):
+                await self._find_relatives()
                 await self._copy_old(root, lengths)
             recipes: list[Recipe] = []
             with self._optional("patch files"):
@@ -137,6 +140,12 @@ class Sender:
     def _old_path(self, name: str) -> str:
         return posixpath.join(self._old.dest.root, name)
 
+    async def _find_relatives(self) -> None:
+        if self._old.may_have_relatives:
+            (file,), root = self._files, self._old.dest.root
+            folder = await self._folders.scan(root, Excludes([]), only=[file.name], in_use=True)
+            self._old = bases.relatives(file, folder)
+
     async def _hash_old(self, names: Sequence[str]) -> dict[str, str]:
         """Return the digests of the readable old files, and read none of them twice."""
         dest, digests = self._old.dest, self._old_digests
@@ -176,28 +185,49 @@ class Sender:
 
     async def _recipes(self, files: Sequence[NewFile], *, uses_old: bool) -> list[Recipe]:
         listed = await run_in_thread(partial(self._lists.with_list, files)) if uses_old else []
-        versions = bases.old_versions(listed, self._old)
+        large = [file for file in files if uses_old and bases.is_worth_searching(file)]
+        versions = bases.old_versions(list({*listed, *large}), self._old)
         compressible = set[NewFile]()
         if self._may_compress:
             compressible = await run_in_thread(partial(compressible_files, files))
         if not (versions or compressible):
             return []
-        digests = await self._hash_old(list(versions.values()))
+        digests = await self._hash_old([versions[file] for file in listed if file in versions])
         survey = await self._patcher.survey(self._lists.unknown(digests.values()))
         if not survey.can_patch:
             return []
         self._may_compress &= survey.can_gunzip
         await run_in_thread(partial(self._lists.learn, survey.lists))
+        found = {
+            file: await run_in_thread(partial(self._lists.ranges, file, digests[versions[file]]))
+            for file in listed
+            if versions.get(file) in digests
+        }
+        unlisted = [file for file in large if file in versions and not found.get(file)]
+        with self._optional("search old files"):
+            found |= await self._search({file: self._old_path(versions[file]) for file in unlisted})
         recipes: list[Recipe] = []
         for file in files:
-            ranges: list[Range] = []
-            if (old := versions.get(file, "")) in digests:
-                ranges = await run_in_thread(partial(self._lists.ranges, file, digests[old]))
+            ranges = found.get(file, [])
             if any(old_start is not None for _, old_start in ranges):
-                recipes.append(Recipe(file, ranges, self._old_path(old)))
+                recipes.append(Recipe(file, ranges, self._old_path(versions[file])))
             elif self._may_compress and file in compressible:
                 recipes.append(Recipe(file, [Range(file.part.size, None)]))
         return recipes
+
+    async def _search(self, old_paths: Mapping[NewFile, str]) -> dict[NewFile, list[Range]]:
+        """Compare files with old ones that have no list, unless a sample shows no likeness."""
+        for batch in batches([file for file in old_paths if file not in self._searched]):
+            paths = [old_paths[file] for file in batch]
+            samples = await self._patcher.blocks(paths, blocks.SAMPLE_BLOCKS, with_digests=False)
+            for file, path, sample in zip(batch, paths, samples, strict=True):
+                ranges: list[Range] = []
+                if await run_in_thread(partial(blocks.resembles, file.part, sample)):
+                    count = blocks.block_count(sample.size * blocks.SAMPLE_BLOCKS)
+                    (old,) = await self._patcher.blocks([path], count, with_digests=True)
+                    ranges = await run_in_thread(partial(self._lists.ranges_from_blocks, file, old))
+                self._searched[file] = ranges
+        return {file: self._searched[file] for file in old_paths}
 
     async def _send(self, patches: Sequence[Patch], root: str, lengths: dict[str, int]) -> bool:
         """Prepare each payload while the one before travels. Stop early if the line proves fast."""
