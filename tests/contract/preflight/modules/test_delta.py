@@ -189,7 +189,8 @@ async def test_one_update_makes_up_for_a_loss(deploy, stores, monkeypatch, lost)
         os.truncate(path, 100)
     if lost == "chunks":
         shutil.rmtree(stores / "delta")
-    assert await deploy({"a.pak": NEW}) < (1.7 * MB if lost == "delta" else 50_000)
+    sent = await deploy({"a.pak": NEW})
+    assert sent > MB if lost == "delta" else sent < 50_000
     assert await deploy({"a.pak": NEW + b"!"}) < 50_000
 
 
