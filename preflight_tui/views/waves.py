@@ -18,6 +18,7 @@ from preflight.events import (
     RunStarted,
     TargetFinished,
     TargetJudged,
+    TaskFinished,
     WaveChanged,
 )
 from preflight.run.rollout.outcome import RolloutOutcome
@@ -58,6 +59,7 @@ class Waves:
         self.before: dict[str, HealthChecked] = {}
         self.after: dict[str, HealthChecked] = {}
         self.untouched: dict[str, None] = {}
+        self.has_stopped_tasks = False  # the halt kept a change from a target that had begun
         self.outcome = RolloutOutcome()
         self.changed = False
         self._soak_ends_at = 0.0
@@ -96,6 +98,8 @@ class Waves:
                 earlier = verdicts.get(event.target)
                 if not (earlier and earlier.verdict == event.verdict == "healthy"):  # no picture
                     verdicts[event.target] = event
+            case TaskFinished() if event.reason == Reason.HALTED:
+                self.has_stopped_tasks = True
             case TargetFinished() if event.reason == Reason.HALTED:
                 self.untouched[event.target] = None
             case _:

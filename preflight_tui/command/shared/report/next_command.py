@@ -18,6 +18,7 @@ from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.script_run import is_script
 
 if TYPE_CHECKING:
+    from preflight.plan.completed_tasks import Retry
     from preflight.request import Request
 
 _SECRET_NAME = re.compile(
@@ -93,8 +94,11 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         )
     if end.exit_code == 0:
         retry = invocation.request.retry if invocation else None
-        if retry and retry.passed and retry.unproven and not review:
-            return again("If the earlier waves need the fix too", "apply")
+        if retry and retry.passed and not review:
+            left_out = _left_out(retry)
+            if set(retry.unproven) - left_out:
+                others = ",".join(f"!{name}" for name in sorted(left_out))
+                return again("If the earlier waves need the fix too", "apply", *_flag("-t", others))
         return None
     if results.waves.status.needs_apply or (results.waves.plan and results.problems.needs_apply):
         if review:
@@ -116,6 +120,16 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
         label = f"{label}, with more time"  # a retry would inherit the limit
         variables += ["--timeout", f"{max(60, 2 * limit):.0f}s"]
     return Step(label, typed(["retry", end.run_id, *variables]))
+
+
+def _left_out(retry: Retry) -> set[str]:
+    """Return the targets that the retry's ``-t`` left out, but not all of the earlier waves."""
+    chosen = {path.partition("/")[0] for path in retry.paths}
+    if not chosen or not chosen <= retry.targets.keys():  # everything, or a task on all targets
+        return set()
+    if chosen.isdisjoint(retry.passed):
+        chosen.update(retry.passed)
+    return retry.targets.keys() - chosen
 
 
 def _kept_variables(invocation: Invocation) -> list[str]:

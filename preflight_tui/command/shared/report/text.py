@@ -129,9 +129,19 @@ def _left_out(problem: Problem, results: Results, layout: Layout) -> list[Parts]
     return layout.wrap(f"{label}: {layout.names(list(names), 4)}", "muted") if names else []
 
 
+def _was_cut_short(results: Results) -> bool:
+    """Return whether a rollout halted, unless it did so for health with nobody left to change."""
+    waves, outcomes = results.waves, results.outcomes()
+    if not waves.is_halted:
+        return False
+    if waves.status.by_operator or waves.status.needs_apply or waves.untouched:
+        return True
+    return "unhealthy" not in outcomes or waves.has_stopped_tasks
+
+
 def _halt(results: Results, layout: Layout) -> list[Parts]:
     waves = results.waves
-    if not waves.is_halted:
+    if not _was_cut_short(results):
         return []
     first, *more = waves.halt_lines()
     reason = first.removeprefix(f"{waves.halt_place}: ")
@@ -169,7 +179,7 @@ def totals_text(results: Results, end: RunFinished) -> str:
         text += " Health checks pass" + ("." if is_all else f" on {len(results.healthy)}.")
     if end.status == "crashed":
         return f"An internal error ended the run. {text}"
-    if results.waves.is_halted:
+    if _was_cut_short(results):
         return f"Halted. {text}"
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
         return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}. {text}"
