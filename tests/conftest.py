@@ -5,7 +5,9 @@ from __future__ import annotations
 import gc
 import os
 import signal
+import uuid
 
+import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.strategies import text
 
@@ -84,3 +86,11 @@ def pytest_collection_finish() -> None:
     gc.enable()
     gc.collect()
     gc.freeze()
+
+
+@pytest.fixture(autouse=True)
+def _own_state_folder(tmp_path_factory):
+    """Keep the notes of local targets apart from those of other tests, and of the developer."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.getbasetemp() / uuid.uuid4().hex))
+        yield

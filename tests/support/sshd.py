@@ -265,6 +265,7 @@ def _start(
         f"HostKey {folder}/host_key",
         f"AuthorizedKeysFile {folder}/authorized_keys",
         "PidFile none",
+        f"SetEnv XDG_STATE_HOME={folder}/state",
         "UsePAM no",
         "StrictModes no",
         "PrintMotd no",

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from preflight import __version__, debug_log
 from preflight.control import RunControl
 from preflight.engine.halted_changes import edited_since, halted_changes
+from preflight.engine.note_settings import note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
 from preflight.engine.run_config import (
@@ -115,7 +116,6 @@ class Engine:
         vault.mask_with(self.bus.hide)
         self._plans = decrypt_plan_secrets(prepared.plans, vault, prepared.playbook)
         self._rollout = None if request.dry_run else prepared.plan_rollout()
-        self._may_forget_handlers = self._rollout is not None and prepared.may_forget_handlers()
         self._rollout_of_apply = None
         if request.dry_run and request.health == "auto":
             with suppress(ConfigError):  # a check does not depend on its waves
@@ -340,6 +340,7 @@ class Engine:
             ),
             playbook=prepared.playbook.path,
             configs=prepared.playbook.plugins,
+            notes=note_settings(prepared, self.run_id, in_waves=self._rollout is not None),
             settings=prepared.settings,
             discovery=prepared.discovery,
             vault=prepared.vault,
@@ -460,7 +461,6 @@ class Engine:
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
             rollout=self._rollout,
-            may_forget_handlers=self._may_forget_handlers,
             halted_changes=lambda target: halted_changes(prepared, self._config.bases, target),
             rollout_of_apply=self._rollout_of_apply,
             started_by=_operator(),

@@ -52,7 +52,7 @@ from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
-from preflight.records.run_folders import list_runs, runs_folder
+from preflight.records.run_folders import runs_folder
 from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
@@ -198,14 +198,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return targets_to_resume(
             past_applies(self.project.folder, self.playbook.path, files), targets
         )
-
-    def may_forget_handlers(self) -> bool:
-        """Return whether neither a record nor a review can tell which on_change tasks are due."""
-        has_handlers = any(task.on_change for task in self.playbook.main_tasks)
-        if not has_handlers or self.request.review is not None:
-            return False
-        runs = list_runs(self.project.folder)
-        return not any(run.started and run.started.mode == "apply" for run in runs)
 
     def warnings(self) -> list[Problem]:
         """Return the warnings about the project and playbook. They do not prevent a run."""

@@ -23,6 +23,7 @@ from preflight.interfaces.transfers import Transfers
 from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.by_runtime import WITH_DEVICES
 from preflight.modules.support.effects import plugin_effects
+from preflight.notes.keeper import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become
@@ -69,6 +70,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     digests: Digests | None = None
     bases: BasisDigests | None = None
     tracked_tasks: frozenset[str] = frozenset()
+    notes: NoteSettings | None = None
 
     def create_context(
         self,
@@ -120,6 +122,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             bases=self.bases,
             gallery=self.gallery,
             state=state,
+            notes=self.notes,
             module_inputs=cache(
                 partial(module_inputs, discovery=self.discovery, configs=self.configs)
             ),

@@ -15,6 +15,7 @@ from preflight.events.bus import MoreOutput
 from preflight.interfaces.module import ItemResult, Module, Requirements
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
+from preflight.notes.keeper import NoteKeeper, NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
@@ -85,15 +86,22 @@ class StateStore(Protocol):
         """Note that an approved change of ``task``, to these loop ``items``, is already made."""
         ...
 
-    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
+    async def adopt(
+        self, target: str, handler: str, noted: list[str] | None
+    ) -> dict[str, list[str]] | None:
         """Take over the triggers that earlier runs left a handler; return ``None`` if not due.
 
         The result maps the causes in those runs to the digests of their changed loop items.
+        ``noted`` is what the target's note recalls.
         """
         ...
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         """After :meth:`adopt`, return the digests of the due items, unless all of them are due."""
+        ...
+
+    async def triggers(self, target: str) -> list[tuple[str, str]]:
+        """Return the handler and the cause of each trigger that is left."""
         ...
 
     async def unfinished(self, target: str) -> UnfinishedWork:
@@ -125,6 +133,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     bases: BasisDigests | None = None
     gallery: Gallery | None = None
     state: StateStore | None = None
+    notes: NoteSettings | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (
         nullcontext()
@@ -143,6 +152,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     scope: Scope
     requirements: RequirementChecker
     tasks: Sequence[TaskSpec] = ()
+    note: NoteKeeper = msgspec.field(default_factory=NoteKeeper)
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     on_picture: Callable[[bytes], None] | None = None

@@ -65,7 +65,6 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     has_health: bool = False
     health_only: bool = False
     lacks_approved_target: bool = False
-    may_forget_handlers: bool = False
     halted_changes: Callable[[str], Awaitable[set[str]]] | None = None
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
@@ -110,7 +109,6 @@ class Runner:
                 context,
                 concurrency,
                 is_retry=bool(options.retry_of),
-                may_forget_handlers=options.may_forget_handlers,
                 halted_changes=options.halted_changes,
             )
 

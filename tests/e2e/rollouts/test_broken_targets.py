@@ -176,12 +176,32 @@ def test_a_dead_screen_without_a_cache_does_not_stop_its_removal(site):
     assert site.showing("new") == "abc"
 
 
-def test_only_a_fresh_checkout_warns_that_a_restart_may_be_due(site):
-    site.configure({**sh("true"), "on_change": ["Show"]})
-    site.edit("preflight.yml", '"name": "a"', '"name": "new"')
-    assert "keep .preflight/" not in site.apply()
-    site.forget()
-    assert "keep .preflight/" in site.apply()
+def test_a_fresh_checkout_runs_a_restart_that_failed(site):
+    for name, script, code in [("Typo", "false", 1), ("Restart", "printf {{ screen }} >>log", 0)]:
+        site.configure({"name": name, **sh(script), "on_change": ["Show"]}, style="new")
+        site.forget()
+        site.apply("--processes", "2", code=code)
+    assert site.read("log") == "abc"
+
+
+def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(site):
+    def job(style, *flags, code=1):
+        site.forget()
+        return site.apply("-e", f"style={style}", *flags, code=code)
+
+    job("bad")
+    job("bad2", "--processes", "2")
+    assert site.showing("bad") == "a"
+    site.write("a.dead", "")
+    job("new", "-t", "!a", code=0)
+    assert "Done, but 1 is unhealthy." in job("newer")
+
+
+def test_the_hint_after_a_retry_leaves_out_what_the_retry_did(site):
+    site.configure(style="new", b="bad")
+    site.apply(code=1)
+    site.configure(style="new")
+    assert "apply site.yml -t '!c'" in site.run("retry", "-t", "!c")
 
 
 def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
@@ -198,7 +218,9 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(s
 
 
 def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):
-    assert "add -t" not in site.apply("-e", "style=bad", "-t", "a", code=1)
+    output = site.apply("-e", "style=bad", "-t", "a", code=1)
+    assert "add -t" not in output
+    assert "Done, but 1 is unhealthy." in output
 
 
 def test_a_corrected_restart_runs_again_only_after_a_halt(site):

@@ -111,6 +111,7 @@ class Machine:
             "ProgramData": self.drive / "ProgramData",
             "ProgramFiles": self.drive / "Program Files",
             "PUBLIC": self.drive / "Users" / "Public",
+            "LOCALAPPDATA": self.drive / "Users" / "operator" / "AppData" / "Local",
             "USERPROFILE": self.drive / "Users" / "operator",
         }
         lines = [

@@ -32,6 +32,7 @@ Method: TypeAlias = Literal[
     "found_done",
     "adopt",
     "due_items",
+    "triggers",
     "unfinished",
     "withdraw",
 ]
@@ -112,6 +113,7 @@ class Call(_Message, frozen=True, tag="call"):
     change: TaskChange | None = None
     sources: Sources = {}
     items: Mapping[int, str] = {}
+    noted: list[str] | None = None
     paths: Mapping[int, str] = {}
 
 

@@ -66,12 +66,18 @@ class RemoteState:
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
         await self._main.ask(Call("found_done", target, task, items=dict(items)))
 
-    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
-        causes = await self._main.ask(Call("adopt", target, handler))
+    async def adopt(
+        self, target: str, handler: str, noted: list[str] | None
+    ) -> dict[str, list[str]] | None:
+        causes = await self._main.ask(Call("adopt", target, handler, noted=noted))
         return cast("dict[str, list[str]] | None", causes)
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         return cast("list[str]", await self._main.ask(Call("due_items", target, handler)))
+
+    async def triggers(self, target: str) -> list[tuple[str, str]]:
+        left = await self._main.ask(Call("triggers", target))
+        return msgspec.convert(left, list[tuple[str, str]])
 
     async def unfinished(self, target: str) -> UnfinishedWork:
         return msgspec.convert(await self._main.ask(Call("unfinished", target)), UnfinishedWork)

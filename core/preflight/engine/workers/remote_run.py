@@ -153,7 +153,9 @@ class RemoteTargetRun(TargetRun):
             case "found_done" if state:
                 return await state.found_done(self._name, call.task, call.items)
             case "adopt" if state:
-                return await state.adopt(self._name, call.task)
+                return await state.adopt(self._name, call.task, call.noted)
+            case "triggers" if state:
+                return await state.triggers(self._name)
             case "unfinished" if state:
                 return await state.unfinished(self._name)
             case _:

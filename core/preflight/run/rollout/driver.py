@@ -48,10 +48,6 @@ from preflight.system.listing import first_few
 _MAX_NAMES = 8
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
-_NO_RECORD = (
-    "no earlier apply is recorded, so preflight cannot tell whether an on_change task failed "
-    "on {names} and is still due; keep .preflight/ between runs"
-)
 
 
 class Rollout:
@@ -66,12 +62,10 @@ class Rollout:
         concurrency: int,
         *,
         is_retry: bool,
-        may_forget_handlers: bool,
         halted_changes: Callable[[str], Awaitable[set[str]]] | None,
     ) -> None:
         self._halted_changes = halted_changes
         self._is_retry = is_retry
-        self._may_forget_handlers = may_forget_handlers
         self._plan = plan
         self._runs = runs
         self._barriers = barriers
@@ -122,6 +116,8 @@ class Rollout:
         for member in self._absent():
             if self._halted_changes and (tasks := await self._halted_changes(member.name)):
                 self._proof.absent[member] = tasks
+        if not is_all_at_once(self._plan):
+            members.resume_broken()
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
@@ -358,9 +354,6 @@ class Rollout:
             self._emit(Diagnostic(level="info", summary=summary))
         if waves and (absent := [m.name for m in self._absent() if m not in self._proof.absent]):
             self._emit(Diagnostic(level="warning", summary=going_on_without(absent)))
-        if in_order and self._may_forget_handlers:
-            summary = _NO_RECORD.format(names=first_few(in_order, _MAX_NAMES))
-            self._emit(Diagnostic(level="warning", summary=summary))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]

@@ -34,6 +34,8 @@ class Findings(msgspec.Struct, frozen=True, kw_only=True):
     has: list[TaskChange] = []
     done: frozenset[str] = frozenset()  # the tasks that a retried run has completed
     checks: frozenset[str] = frozenset()  # digests of its health checks and of their variables
+    broken_at: str = ""  # from its note: when a rollout of another controller broke it
+    passed_at: str = ""  # and when a rollout last left it healthy
 
 
 class Gate(Protocol):

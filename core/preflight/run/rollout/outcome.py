@@ -78,6 +78,9 @@ class RolloutOutcome(msgspec.Struct):
                         self.changed.update(wave.targets)
             case RolloutPlanned():
                 self.queued.update(name for wave in event.waves for name in wave.targets)
+                if event.waves and event.waves[0].kind == "resumed":  # perhaps by their notes
+                    for name in event.waves[0].targets:
+                        self._before.pop(name, None)
             case HealthChecked(phase="before") if event.target not in self.unproven:
                 self._before[event.target] = event
             case HealthChecked():

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from preflight.errors import PreflightError, Reason
 from preflight.events import HealthChecked
 from preflight.interfaces.module import ItemResult
+from preflight.notes.keeper import NoteKeeper
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -30,11 +31,14 @@ _UNFORESEEN = "another diff than in the first check"
 class Turn:
     """The steps of one target, in the order in which it takes them."""
 
-    def __init__(self, plan: TargetPlan, gate: Gate, slot: Slot, barriers: BarrierGroup) -> None:
+    def __init__(
+        self, plan: TargetPlan, gate: Gate, slot: Slot, barriers: BarrierGroup, note: NoteKeeper
+    ) -> None:
         self._plan = plan
         self._name = plan.host.name
         self._gate = gate
         self._slot = slot
+        self._note = note
         self._barriers = barriers
         self._needs: dict[str, TaskChange] = {}
         self._has: dict[str, TaskChange] = {}
@@ -112,4 +116,5 @@ class Turn:
     def _findings(self) -> Findings:
         earlier, left_out = self._plan.earlier_statuses, self._plan.left_out_by_retry
         done = frozenset(key for key in left_out if earlier.get(key) in ("ok", "changed"))
-        return Findings(needs=[*self._needs.values()], has=[*self._has.values()], done=done)
+        found = Findings(needs=[*self._needs.values()], has=[*self._has.values()], done=done)
+        return replace(found, broken_at=self._note.broken_at, passed_at=self._note.passed_at)

@@ -56,8 +56,8 @@ class TargetProgress(msgspec.Struct):
 
     found_done: dict[str, list[str]] = {}
     """The approved changes that were made before this run, with the digests of their items."""
-    approved_triggers: set[tuple[str, str]] = set()
-    """Triggers that only the review implies. They are dropped if the target is refused."""
+    implied_triggers: set[tuple[str, str]] = set()
+    """Triggers that only a review or a note implies. They are dropped if the target is refused."""
     triggers: set[tuple[str, str]] = set()
     """The handler and the cause of each trigger that this run owns."""
     due: set[str] = set()

@@ -46,16 +46,10 @@ from preflight.run.state.digests import CONTENT_SUFFIX, Digests
 from preflight.run.state.files import StatePaths
 from preflight.run.state.half_made import HalfMadePaths, settle_path
 from preflight.run.state.merger import StateMerger, WriteOutcome
-from preflight.run.state.model import (
-    PartialApply,
-    TaskState,
-    UnfinishedWork,
-)
+from preflight.run.state.model import PartialApply, TaskState, UnfinishedWork
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.run.state.progress import Backlog, TargetProgress
-from preflight.run.state.removed_tasks import (
-    Definitions,
-)
+from preflight.run.state.removed_tasks import Definitions
 from preflight.run.state.triggers import Handlers, approved_causes
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
@@ -135,13 +129,22 @@ class StateRecorder:
             self._update_triggers(event)
             self._finish_item(event)
         elif isinstance(event, TaskFinished):
-            self._own_approved_triggers(event.target)
+            self._own_implied_triggers(event.target)
             self._update_triggers(event)
             self._finish_task(event)
         elif isinstance(event, TargetFinished) and event.target in self._progress:
             self._progress[event.target].finished = True
             self._save(event.target)
             del self._progress[event.target]
+
+    async def triggers(self, target: str) -> list[tuple[str, str]]:
+        """Return the handler and the cause of each trigger that is left, of any run."""
+        own = self._progress[target].triggers
+        try:
+            stored, _ = self._files.foreign_triggers(self._files.read(target))
+        except ConfigError:  # reported when the state is saved
+            return [*own]
+        return [*own, *((each.handler, each.cause) for each in stored if not each.due_items)]
 
     async def unfinished(self, target: str) -> UnfinishedWork:
         """Return what earlier runs have left half applied or running."""
@@ -199,7 +202,9 @@ class StateRecorder:
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
         self._progress[target].found_done[task] = list(items.values())
 
-    async def adopt(self, target: str, handler: str) -> dict[str, list[str]] | None:
+    async def adopt(
+        self, target: str, handler: str, noted: list[str] | None = None
+    ) -> dict[str, list[str]] | None:
         """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
         progress = self._progress[target]
         try:
@@ -223,12 +228,16 @@ class StateRecorder:
             )
             progress.triggers.update((handler, cause) for cause in progress.adopted[handler])
             progress.maybe_changed.update(progress.adopted[handler])
-        elif self._review and handler not in progress.adopted and handler not in progress.due_items:
-            task = self._tasks[handler]
-            if causes := approved_causes(self._review, task, state, progress.found_done):
+        elif handler not in progress.adopted and handler not in progress.due_items:
+            task, done = self._tasks[handler], progress.found_done
+            owned = {trigger.cause for trigger in triggers if trigger.handler == handler}
+            causes = {cause: done.get(cause, []) for cause in noted or () if cause not in owned}
+            if self._review and noted is None:
+                causes = approved_causes(self._review, task, state, done)
+            if causes:
                 progress.due.add(handler)
                 progress.adopted[handler] = causes
-                progress.approved_triggers.update((handler, cause) for cause in causes)
+                progress.implied_triggers.update((handler, cause) for cause in causes)
         return progress.adopted.get(handler, {}) if handler in progress.due else None
 
     def _was_edited(self, last: TaskState | None) -> bool:
@@ -237,17 +246,14 @@ class StateRecorder:
             return False
         return last.basis.task not in self._definitions().values()
 
-    def _own_approved_triggers(self, target: str) -> None:
-        """Once a target's tasks have begun, keep the review's triggers like any others."""
+    def _own_implied_triggers(self, target: str) -> None:
+        """Once a target's tasks have begun, keep the implied triggers like any others."""
         progress = self._progress[target]
-        while progress.approved_triggers:
-            handler, cause = progress.approved_triggers.pop()
+        while progress.implied_triggers:
+            handler, cause = progress.implied_triggers.pop()
             progress.triggers.add((handler, cause))
             progress.maybe_changed.add(cause)
-            warning = (
-                f"{handler} is due: its change was made before this run, "
-                "and this controller has no record that it ran afterwards"
-            )
+            warning = f"{handler} is due: {cause} was changed before this run"
             self._warn(target, progress, WriteOutcome(warnings=[warning]))
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:

@@ -7,9 +7,7 @@ from contextlib import suppress
 from functools import partial
 
 from preflight.control import Stopped
-from preflight.events import (
-    Status,
-)
+from preflight.events import Status
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext

@@ -19,14 +19,10 @@ from msgspec.structs import asdict, replace
 
 from preflight.control import CancelRequest, Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
-from preflight.events import (
-    Counts,
-    HealthChecked,
-    HealthPhase,
-    TargetReady,
-)
+from preflight.events import Counts, HealthChecked, HealthPhase, TargetReady
 from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
+from preflight.notes.keeper import NoteKeeper
 from preflight.plan.planner import TargetPlan
 from preflight.project.templating.derived import DerivedSecrets
 from preflight.project.templating.scope import Scope
@@ -63,6 +59,7 @@ class TargetRun:
         self._name = plan.host.name
         self._report = TargetReport(plan, context)
         self.health = self._report.health
+        self._note = NoteKeeper(context.notes)
         self._turn: Turn | None = None  # in a rollout
 
     @property
@@ -82,7 +79,7 @@ class TargetRun:
         """
         self._report.started()
         if gate is not None and self._plan.in_waves:
-            self._turn = Turn(self._plan, gate, slot, barriers)
+            self._turn = Turn(self._plan, gate, slot, barriers, self._note)
         async with self._context.connection_scope(self._plan):
             if ending := await self._visit(slot, barriers, is_first=True):
                 return ending()
@@ -102,6 +99,7 @@ class TargetRun:
                 async with run.control.scope(self._name):
                     deadline = report.start + run.wait_for_targets_s
                     await connect_when_online(target, slot, deadline, run.emit, self._admit)
+                    await self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:
                 return partial(report.cancelled_early, stop.request)
@@ -144,6 +142,7 @@ class TargetRun:
         asking = replace(context, on_checked=turn.ask) if turn else context
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
         await self._run_pass(tasks)
+        await self._settle_note()
 
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart
@@ -166,6 +165,11 @@ class TargetRun:
         self._report.outcomes = tasks.outcomes  # they also count after an internal error
         await tasks.run()
 
+    async def _settle_note(self) -> None:
+        if self._context.state and self._note.has_handlers:
+            left = await self._context.state.triggers(self._name)
+            await self._unless_cancelled(partial(self._note.settle, left))
+
     async def _check_first(
         self, first: FirstCheck, context: TargetContext, turn: Turn
     ) -> Ending | None:
@@ -174,6 +178,7 @@ class TargetRun:
         if first.is_up_to_date and await turn.may_finish():
             first.publish()
             self._report.outcomes = first.outcomes
+            await self._settle_note()
             await self._evaluate_health(context, "after")
             return self._report.completed
         health = await self._evaluate_health(context, "before")
@@ -183,10 +188,10 @@ class TargetRun:
     async def _admit(self, stage: Stage) -> bool:
         return self._turn is None or await self._turn.admit(stage)
 
-    async def _unless_cancelled(self, may_go_on: Callable[[], Awaitable[bool]]) -> bool:
+    async def _unless_cancelled(self, step: Callable[[], Awaitable[bool | None]]) -> bool:
         with suppress(Stopped):
             async with self._context.control.scope(self._name):
-                return await may_go_on()
+                return bool(await step())
         return False
 
     async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None:
@@ -203,6 +208,7 @@ class TargetRun:
             try:
                 async with self._context.control.scope(self._name):
                     await _connect(target, retries)
+                    await self._note.open(target)
                     scope = await self._build_scope(target)
                 async with self._target_context(target, scope) as context:
                     return await self._evaluate_health(context, "soak")
@@ -232,6 +238,8 @@ class TargetRun:
             return self._report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
+        if health:
+            await self._unless_cancelled(partial(self._note.note_health, health, self.health))
         return health and self._report.report_health(health)
 
     @asynccontextmanager
@@ -242,6 +250,7 @@ class TargetRun:
                 host=self._plan.host,
                 tasks=self._plan.tasks,
                 target=target,
+                note=self._note,
                 modules=modules,
                 scope=scope,
                 requirements=RequirementChecker(

@@ -13,10 +13,7 @@ from msgspec.structs import replace
 
 from preflight.control import Stopped
 from preflight.errors import Reason
-from preflight.events import (
-    Diagnostic,
-    Status,
-)
+from preflight.events import Diagnostic, Status
 from preflight.interfaces.effects import Touch
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -122,8 +119,9 @@ class TaskPass:
     async def _adopt_triggers(self, spec: TaskSpec) -> TargetContext:
         """Note whether a handler is due, and add its earlier causes to the results it reads."""
         context = self.context
-        state = context.state if spec.on_change else None
-        causes = await state.adopt(self._name, spec.key) if state else None
+        if context.state is None or not spec.on_change:
+            return context
+        causes = await context.state.adopt(self._name, spec.key, context.note.recall(spec.key))
         if causes is None:
             return context
         self.outcomes.due.add(spec.key)

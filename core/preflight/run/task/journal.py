@@ -102,6 +102,7 @@ class TaskJournal:
                 report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
+        await context.note.before_change(self._inputs.spec.key)
         claims = None
         if context.bases is not None and report.basis is not None:
             claims = context.bases.claims(self._inputs, report.basis)

@@ -108,7 +108,8 @@ async def test_failing_check_before_an_approved_task_refuses_the_target(site):
     assert "its check now fails" in (await site.run(review=review)).refusals["idle"]
 
 
-async def test_restart_that_only_this_controller_knows_is_explained(site):
+async def test_restart_that_only_this_controller_knows_is_explained(site, monkeypatch):
+    monkeypatch.setenv("XDG_STATE_HOME", "/dev/null")  # the target can keep no note
     restart = {"on_change": ["conf"], **run("touch restarted")}
     load = run("cp nas loaded", creates="loaded")
     site.playbook({"conf": write("conf"), "import": load, "restart": restart})

@@ -1,6 +1,7 @@
 """An approved ``on_change`` task runs although another checkout has made its change."""
 
 import shutil
+from functools import partial
 
 import pytest
 
@@ -53,6 +54,31 @@ async def test_fresh_checkout_restarts_once(site, tasks):
     forget(site)
     for _ in range(2):
         assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+    forget(site)
+    assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+
+
+async def test_failed_restart_outlasts_checks_and_other_tags_in_fresh_checkouts(site):
+    site.playbook(PLAIN | {"film": run("true", tags=["films"])})
+    await fail_to_restart(site)
+    for job, log in [(site.check, None), (partial(site.run, tags=["films"]), None)] + [
+        (site.run, "b")
+    ] * 2:
+        forget(site)
+        await job()
+        assert site.read("log") == log
+
+
+async def test_only_an_apply_with_handlers_leaves_a_note_and_needs_none(site, monkeypatch):
+    folder = site.folder / "notes"
+    monkeypatch.setenv("XDG_STATE_HOME", str(folder))
+    site.playbook({"other": page("other")})
+    await site.run()
+    site.playbook(PLAIN)
+    await site.check()
+    assert not folder.exists()
+    folder.write_text("not a folder")
+    assert ((await site.run()).code, site.read("log")) == (0, "b")
 
 
 async def test_restart_that_was_due_in_the_check_runs_in_another_checkout(site):

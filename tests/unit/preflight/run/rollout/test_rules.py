@@ -19,6 +19,7 @@ from preflight.control import RunControl
 from preflight.errors import ModuleError, Reason, TargetOfflineError
 from preflight.events import (
     Change,
+    HealthChecked,
     RolloutChanged,
     RunFinished,
     RunStarted,
@@ -28,6 +29,8 @@ from preflight.events import (
 )
 from preflight.events.bus import Bus
 from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
+from preflight.interfaces.target import ExecResult
+from preflight.notes.keeper import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import VERSION, Review
 from preflight.project.inventory.hosts import Host
@@ -64,6 +67,7 @@ jobs = st.fixed_dictionaries(
 class Machine:
     is_online: bool = True
     is_dead: bool = False
+    note: bytes = b""
     has: dict = field(default_factory=dict)
 
 
@@ -75,6 +79,11 @@ class Connection(RootTarget):
         if not self.is_online:
             raise TargetOfflineError("no answer")
         return self
+
+    async def exec(self, script, *, stdin, short):
+        """The only scripts are those that read and write the note."""
+        self.machine.note = stdin or self.machine.note
+        return ExecResult(stdout=self.machine.note)
 
     async def __aexit__(self, *exc):
         pass
@@ -91,6 +100,14 @@ class Job:
         self.dark = set(filter(venue.is_dark, NAMES))
         self.resumed = targets_to_resume(venue.history, NAMES)
         self.plan = plan_waves(RolloutOptions(soak="1ms", **options), PROJECT, NAMES, self.resumed)
+        self.resumed |= venue.remembering(self.included)
+        self.notes = NoteSettings(
+            run_id=venue.now,
+            started_at=venue.now,
+            known_runs=frozenset(venue.known),
+            may_read=True,
+            may_write=True,
+        )
         self.has_suspect = any(self.only_dark_have(piece) for piece in USERS)
         current = [name for name in self.included - self.dark if not venue.lacks(name)]
         self.in_use = {piece for piece, who in USERS.items() if set(who).intersection(current)}
@@ -114,6 +131,7 @@ class Job:
         def connect(host):
             target = Connection(host.name)
             target.is_online = host.name in online
+            target.machine = self.venue.machines[host.name]
             return target
 
         bus = Bus("run")
@@ -128,6 +146,7 @@ class Job:
             playbook=Path("site.yml"),
             dry_run=dry_run,
             review=review,
+            notes=None if dry_run else self.notes,
         )
         users = ({"command": NAMES} if self.venue.has_command else {}) | USERS
         tasks = [
@@ -214,6 +233,17 @@ class Venue(RuleBasedStateMachine):
         self.has_command, self.wanted = has_command, dict.fromkeys(USERS, 1)
         self.machines = {n: Machine(is_dead=n in dead, has=dict(self.wanted)) for n in NAMES}
         self.bad, self.history, self.broken_by_halt = set(), [], set()
+        self.now, self.known, self.broken_at, self.passed_at = "000", set(), {}, {}
+
+    def remembering(self, included):
+        """Return the machines that a forgotten job broke, unless a later one has gone on."""
+        latest = max((self.passed_at.get(name, "") for name in included), default="")
+        return {
+            name
+            for name, at in self.broken_at.items()
+            if at >= latest and at not in self.known and name in included
+            if self.is_dark(name) and (self.lacks(name) or self.has_command)
+        }
 
     def is_dark(self, name):
         machine = self.machines[name]
@@ -235,8 +265,18 @@ class Venue(RuleBasedStateMachine):
 
     def roll_out(self, is_fresh, **options):
         if is_fresh:
-            self.history, self.broken_by_halt = [], set()
+            self.history, self.broken_by_halt, self.known = [], set(), set()
+        self.now = f"{int(self.now) + 1:03}"
         job = Job(self, **options)
+        self.known.add(self.now)
+        called = {name for each in job.recorder.of(WaveChanged) for name in each.targets}
+        for name in job.included:
+            if not self.is_dark(name):
+                self.broken_at.pop(name, None)
+                if name in called and job.recorder.of(HealthChecked, target=name, phase="after"):
+                    self.passed_at[name] = self.now
+            elif name not in job.dark:
+                self.broken_at[name] = self.now
         assert self.broken_by_halt <= job.resumed, "rule 5"
         if any(self.is_dark(name) for key, name in job.first.items() if key not in job.in_use):
             assert job.is_halted, "rule 4"
@@ -259,7 +299,10 @@ class Venue(RuleBasedStateMachine):
         """Machines stay broken, except those with which rule 5 begins."""
         for piece in USERS:
             self.edit(piece, is_bad=False)
-        for name in targets_to_resume(self.history, NAMES):
+        included = {n for n in NAMES if self.machines[n].is_online} - (job["unreviewed"] or set())
+        if job["is_fresh"]:
+            self.known = set()
+        for name in targets_to_resume(self.history, NAMES) | self.remembering(included):
             self.machines[name].is_dead = False
         done = self.roll_out(**job)
         assert not any(map(self.lacks, done.included - done.dark))
@@ -272,6 +315,14 @@ class Venue(RuleBasedStateMachine):
         for _ in range(2):
             self.roll_out(**job)
         assert sum(map(self.is_dark, healthy)) <= 1
+
+    @rule(job=jobs)
+    def a_wrong_fix_breaks_no_other_even_in_a_fresh_checkout(self, job):
+        self.edit("page", is_bad=True)
+        if self.roll_out(**job).dark != (dark := set(filter(self.is_dark, NAMES))):
+            self.edit("page", is_bad=True)
+            self.roll_out(**job | {"is_fresh": True})
+            assert set(filter(self.is_dark, NAMES)) == dark, "rule 5"
 
 
 TestRules = Venue.TestCase

@@ -1,0 +1,77 @@
+"""A note's format, and its file in the state folder of the account that preflight logs in to.
+
+The controller's record comes first, so a note that cannot be read or written fails nothing.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from importlib.resources import files
+from typing import Literal, cast
+
+import msgspec
+
+from preflight.errors import PreflightError
+from preflight.interfaces.target import Script, ScriptTarget, Target
+
+_TIMEOUT_S = 15.0
+_FOLDER = """\
+case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME:?}/.local/state ;; esac
+d=$d/preflight-tui/notes
+"""
+_READ = 'cat "$f"'
+# Under sudo, HOME may be another account's, which must not get folders that it cannot open.
+_WRITE = """\
+p=$d; while [ ! -e "$p/" ]; do p=${p%/*}; done
+[ -O "$p/" ] || exit 1
+umask 077
+mkdir -p "$d" && cat >"$f.$$" && [ -s "$f.$$" ] && mv -f "$f.$$" "$f" || rm -f "$f.$$"
+"""
+
+
+class Due(msgspec.Struct, frozen=True):
+    """The task ``handler`` has to run, because ``run`` began a change in the task ``cause``."""
+
+    handler: str
+    cause: str
+    run: str
+
+
+class Note(msgspec.Struct, frozen=True, kw_only=True):
+    """What a target remembers of one playbook. Each time is the start of a run, or empty."""
+
+    version: Literal[1] = 1
+    due: tuple[Due, ...] = ()
+    settled_at: str = ""  # that apply left no other handler due
+    passed_at: str = ""  # that rollout left the target healthy
+    broken_at: str = ""  # that rollout found it healthy, and left it unhealthy
+    broken_by: str = ""  # the id of that run
+
+
+async def read_note(target: Target, name: str) -> Note:
+    """Return the note in the file ``name``, or an empty one."""
+    try:
+        return msgspec.json.decode(await _exchange(target, name, b""), type=Note)
+    except msgspec.DecodeError:
+        return Note()
+
+
+async def write_note(target: Target, name: str, note: Note) -> None:
+    await _exchange(target, name, msgspec.json.encode(note))
+
+
+async def _exchange(target: Target, name: str, content: bytes) -> str:
+    """Write the file, or without ``content`` read it. A device has no files."""
+    with suppress(PreflightError, TimeoutError):
+        async with asyncio.timeout(_TIMEOUT_S):
+            if target.info.runtime_kind == "posix-shell":
+                script = f"{_FOLDER}f=$d/{name}\n{_WRITE if content else _READ}"
+                return (await target.exec(script, stdin=content, short=True)).text
+            if target.info.runtime_kind == "windows-powershell":
+                text = (files("preflight.notes") / "note.ps1").read_text(encoding="ascii")
+                reply = await cast("ScriptTarget", target).call(
+                    Script(name="note", text=text), {"name": name, "text": content.decode()}
+                )
+                return str(reply.get("text", ""))
+    return ""
