@@ -51,6 +51,7 @@ from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.plugins import Plugins
 from preflight_tui.views.script_run import OneTask, is_script
 from preflight_tui.views.states import State
+from preflight_tui.views.uploads import Uploads
 from preflight_tui.views.warnings import Warnings
 from preflight_tui.views.waves import Waves
 from preflight_tui.views.wire import Wire
@@ -102,6 +103,7 @@ class Store:
         self.plugins = Plugins()
         self.wire = Wire()
         self.waves = Waves()
+        self.uploads = Uploads()
         self.differences = Differences()
         """The changes found by a check. Stays empty for an apply."""
         self.is_check = False
@@ -210,6 +212,7 @@ class Store:
             case TaskFinished():
                 self.grid.task_finished(self.scripts.describe(event))
                 self.cancels.task_finished(event)
+                self.uploads.add(event)
             case TransferProgress():
                 self.grid.transfer_progress(event)
             case PluginCommand():

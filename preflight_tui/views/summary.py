@@ -51,6 +51,8 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     lines.append(label("targets", [*_outcomes(store, is_over=is_over), (at_once, "muted")], 8))
     tasks = task_counts(store) or [("none yet", "muted")]
     lines.append(label("tasks", [*tasks, (f"  of {store.outline.counts().total()}", "muted")], 8))
+    if uploads := store.uploads.describe(is_check=store.is_check):
+        lines.append(label("files", [(uploads.removesuffix("."), "")], 8))
     if store.warnings:
         lines.append(label("warnings", [(str(len(store.warnings)), "warning")], 8))
     lines.append(label("time", [(format_stopwatch(elapsed_s(store)), "bold"), *_slowest(store)], 8))
@@ -242,6 +244,8 @@ def exit_summary(
     lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
     if cancelled_targets := cancelled_line(store):
         lines.append(f"  {text_of(cancelled_targets)}")
+    if uploads := store.uploads.describe(is_check=store.is_check):
+        lines.append(f"  {uploads}")
     if record:
         lines += [f"record  {record}", f"reopen  preflight-tui replay {run_id}"]
         if has_unfinished(store) and not has_next_run:

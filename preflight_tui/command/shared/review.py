@@ -40,6 +40,8 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
         warnings.add(event, names.of)
         if isinstance(event, RunFinished):
             title, totals = results.run.playbook, totals_text(results, event)
+            if uploads := results.uploads.describe(is_check=results.is_check):
+                totals += f"\n\n{uploads}"
             out.write(
                 markdown(
                     title,

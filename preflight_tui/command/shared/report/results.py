@@ -13,9 +13,9 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight_tui.command.shared.report.problems import Kind, Problems
-from preflight_tui.command.shared.report.uploads import Uploads
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.script_run import is_script
+from preflight_tui.views.uploads import Uploads
 from preflight_tui.views.waves import Waves
 
 UP_TO_DATE = "up to date"

@@ -99,6 +99,12 @@ async def test_partial_file_of_an_earlier_release_resumes(bench, task, cut_once)
     assert (await bench.apply("sync", **task)).message.endswith(", 1.0 MB sent")
 
 
+async def test_warns_of_a_discarded_upload(bench, task):
+    write_tree(bench.folder / "dest/.preflight-partial", {"other": FILM})
+    await bench.apply("sync", **task)
+    assert "removed 2.1 MB of an unfinished upload" in bench.lines.pop()[1]
+
+
 async def test_warns_of_a_program_that_the_target_cannot_run(bench, task):
     write_tree(bench.folder, {"src/run": b"1", "dest/run": b"1"})
     (bench.folder / "src/run").chmod(0o755)

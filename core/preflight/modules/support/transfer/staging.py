@@ -287,6 +287,11 @@ class Staging:
         if not stale:
             return staged
         await self._folders.discard(staged.root, stale)
+        if (size := sum(staged.entries[name].size for name in stale)) >= WORTHWHILE_BYTES:
+            self._ctx.warn(
+                f"removed {format_bytes(size)} of an unfinished upload to {self._dest}, "
+                "which this update does not need"
+            )
         return await self._folders.scan(staged.root)
 
     def _may_resume(self, name: str) -> bool:

@@ -1,5 +1,6 @@
 """The report for fleets and events that are too costly to produce with a real run."""
 
+import io
 from pathlib import Path
 
 import pytest
@@ -24,8 +25,12 @@ from preflight.request import Request
 from preflight_tui.command.shared.report.next_command import Invocation
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.command.shared.review import markdown_sink
+from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.markdown import MAX_CHARS, markdown
 from preflight_tui.views.parts import text_of
+from preflight_tui.views.store import Store
+from preflight_tui.views.summary import exit_summary, result_lines
 
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
 
@@ -244,6 +249,16 @@ def test_uploads_are_added_up(mode, status, text):
     sizes = {"to_send_bytes": 30_000_000, "sent_bytes": 20_000}
     events = [TaskFinished(target=name, task="t", status=status, **sizes) for name in "ab"]
     assert text in report(collect(["a", "b"], events, mode=mode))
+
+    start = RunStarted(mode=mode, playbook="p", path="p.yml", targets=["a", "b"], version="")
+    end = RunFinished(status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=0)
+    out, store = io.StringIO(), Store(EngineClock())
+    for sink in (markdown_sink(out), store.update):
+        for event in (start, *events, end):
+            sink(event)
+    assert text in out.getvalue().splitlines()
+    assert f"  {text}" in exit_summary(store, "", "")
+    assert any(text[:-1] in text_of(line) for line in result_lines(store, live=False, record=""))
 
 
 def test_unlisted_changes_of_a_folder_are_counted():
