@@ -34,6 +34,7 @@ _CONTROLLER_ONLY = (
     "requests",
     "textual-image",
     "tzdata",
+    "xxhash",
 )
 _WHEEL_TAGS = re.compile(r"-(?:cp3(?P<minor>\d+)|[^-]+)-(?P<platform>[^-]+)\.whl$")
 _PROCESSORS = ("x86_64", "amd64", "aarch64", "arm64")

@@ -104,6 +104,7 @@ def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
         "requests",
         "textual-image",
         "tzdata",
+        "xxhash",
     }
 
 

@@ -6,7 +6,6 @@ layout, hash or way of cutting needs another ``_MAGIC``.
 
 from __future__ import annotations
 
-import hashlib
 import struct
 import zlib
 from collections.abc import Iterator
@@ -15,9 +14,9 @@ from typing import NamedTuple, cast
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
 
-_MAGIC = b"pfc1"
+_MAGIC = b"pfc2"
 _HEADER = struct.Struct("<4s32sIII")  # magic, file's SHA-256, chunk size, records' length and CRC
-_RECORD = struct.Struct("<I8s")  # length, start of the SHA-256
+_RECORD = struct.Struct("<I8s")  # length, XXH3; the SHA-256 of the file exposes a collision
 _GIB = 1024**3
 # By the size of the file. Larger chunks keep a list short, but hide more of what is unchanged.
 _CHUNK_BYTES = {0: 4096, _GIB // 32: 8192, _GIB // 2: 65536, 16 * _GIB: 524288}
@@ -40,13 +39,14 @@ def chunk_bytes_of(chunk_list: bytes) -> int:
 
 def list_chunks(path: str, sha256: str, chunk_bytes: int) -> bytes:
     """Return the chunk list of a file. Blocks, and raises ``OSError``."""
-    from pyfastcdc import BinaryStreamReader, FastCDC  # a bundle lacks it, and never comes here
+    from pyfastcdc import BinaryStreamReader, FastCDC  # a bundle lacks both, and never comes here
+    from xxhash import xxh3_64_digest
 
     records = bytearray()
     with packed.open_file(path) as file:
         for chunk in FastCDC(chunk_bytes).cut_stream(cast("BinaryStreamReader", file)):
             stop_if_cancelled()
-            records += _RECORD.pack(chunk.length, hashlib.sha256(chunk.data).digest())
+            records += _RECORD.pack(chunk.length, xxh3_64_digest(chunk.data))
     digest, checksum = bytes.fromhex(sha256), zlib.crc32(records)
     return _HEADER.pack(_MAGIC, digest, chunk_bytes, len(records), checksum) + records
 
