@@ -182,6 +182,7 @@ async def test_sync_ignores_case_and_deletes_read_only_files(wine, target, tmp_p
 async def test_update_reuses_a_file_that_the_exhibit_has_open(wine, target, tmp_path, monkeypatch):
     old, new = two_releases()
     sent, write = [], ProcessLink.write
+    write_tree(wine.drive_c / "Show", {"main.js": old["main.js"]})  # so it gets no chunk list
     write_tree(tmp_path / "old", old)
     write_tree(tmp_path / "new", new)
 
