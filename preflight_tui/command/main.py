@@ -14,8 +14,10 @@ def run(argv: list[str], prog: str = "preflight-tui") -> int:
     args = [arg for arg in argv if arg != "--no-ui"]
     if args[:1] == ["--version"] or args == ["-v"]:  # with a command -v is --verbose
         return with_streams(_version)
+    from preflight.system.open_files import raise_limit
     from preflight_tui.command.dispatch import dispatch  # keeps --version fast
 
+    raise_limit()
     return with_streams(lambda: dispatch(argv, prog))
 
 

@@ -79,6 +79,7 @@ from preflight.secrets.whole_playbook import (
     whole_plans,
 )
 from preflight.system.atomic import atomic_write
+from preflight.system.open_files import connections_that_fit
 from preflight.validation.template_files import template_files
 from preflight.validation.variables import undefined_vars
 
@@ -452,7 +453,7 @@ class Engine:
         return RunOptions(
             playbook=prepared.playbook.name or prepared.playbook.path.name,
             version=__version__,
-            concurrency=settings.concurrency or len(prepared.plans),
+            concurrency=connections_that_fit(settings.concurrency or len(prepared.plans)),
             timeout=settings.timeout,
             fail_fast=settings.fail_fast,
             exit_code_for_changes=request.pending_is_4,

@@ -12,15 +12,19 @@ from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
 from preflight.project.playbook.model import TaskSpec
 from preflight.secrets.hosts import without_credentials
+from preflight.system.open_files import connections_that_fit
 
 TASKS_PER_WORKER = 500  # they take about twice the CPU time of starting a worker afresh
 MAX_WORKERS = 8  # more would only wait for the main process, which records all their events
+_FILES_FOR_WORKERS = 64  # a forked worker starts with the pipes of all earlier ones
 
 
 def process_count(prepared: Prepared, *, may_choose: bool) -> int:
     """Return the number that the user gave, or with ``may_choose`` the one that suits the run."""
     request, settings = prepared.request, prepared.settings
     if request.trace_wire or settings.bandwidth_limit:  # one file, or one limit, for all targets
+        return 1
+    if not request.cluster and connections_that_fit(_FILES_FOR_WORKERS) < _FILES_FOR_WORKERS:
         return 1
     is_given = "processes" in request.settings or prepared.project.settings.processes is not None
     if is_given or request.cluster or not may_choose:

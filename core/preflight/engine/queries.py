@@ -41,6 +41,7 @@ from preflight.secrets.hosts import resolve_credentials, without_credentials
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault, pop_identity_variable
+from preflight.system.open_files import connections_that_fit
 from preflight.targets import make_target
 
 
@@ -139,7 +140,7 @@ async def gather_facts(
     ``project``, if there is one.
     """
     last_seen = LastSeenRecorder(project)
-    semaphore = asyncio.Semaphore(max(1, concurrency))
+    semaphore = asyncio.Semaphore(connections_that_fit(max(1, concurrency)))
     deadline = None if within_s is None else asyncio.get_running_loop().time() + within_s
 
     async def gather(host: Host) -> dict[str, object] | PreflightError:

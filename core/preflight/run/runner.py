@@ -37,6 +37,7 @@ from preflight.run.context import RunContext
 from preflight.run.scheduling.barriers import barriers_for
 from preflight.run.scheduling.limiter import CapacityLimiter, Slot, connection_limiter
 from preflight.run.target.target_run import TargetRun
+from preflight.system.open_files import connections_that_fit
 
 TargetRunFactory: TypeAlias = Callable[[TargetPlan, RunContext], TargetRun]
 """Creates the run of one target, in this process or in a worker."""
@@ -154,7 +155,8 @@ class Runner:
 
     async def _run_in_slot(self, name: str) -> str:
         run = self._runs[name]
-        async with Slot(self._running, self._connections, strict=self._options.fail_fast) as slot:
+        strict = self._options.fail_fast or connections_that_fit(len(self._runs)) < len(self._runs)
+        async with Slot(self._running, self._connections, strict=strict) as slot:
             is_admitted = self._rollout is None or await self._rollout.admit(name, "connect")
             request = self._context.control.request_for(name)
             if request is not None or not is_admitted:

@@ -90,7 +90,10 @@ def _run_child(main: Callable[[], None], stdin: int, stdout: int) -> NoReturn:
         # The parent's objects still name these descriptors, so their numbers must not be reused.
         null = os.open(os.devnull, os.O_RDWR)
         for fd in {int(name) for name in os.listdir("/proc/self/fd")} - {0, 1, 2, null}:
-            os.dup2(null, fd, inheritable=False)
+            try:
+                os.dup2(null, fd, inheritable=False)
+            except OSError:  # inherited with a number above the limit, which no new file gets
+                os.close(fd)
         main()
         status = 0
     except Exception:
