@@ -74,6 +74,14 @@ async def test_target_is_reached_through_several_jump_hosts(
     assert [logins(server) - count for server, count in zip(chain, before, strict=True)] == [1] * 3
 
 
+async def test_jump_host_that_forbids_forwarding_says_so(servers: Servers) -> None:
+    closed = servers.get("AllowTcpForwarding no")
+    jump = (jump_to(closed, closed.known_hosts()),)
+    message = await connect_error(ssh_target(servers.get(), jump=jump))
+    assert "forbids forwarding" in message
+    assert "AllowTcpForwarding" in message
+
+
 async def test_error_names_the_host_behind_the_jump(
     request, chain: list[Sshd], known_hosts: Path
 ) -> None:

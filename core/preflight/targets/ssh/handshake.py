@@ -310,6 +310,11 @@ class Client(asyncssh.SSHClient):
                 if not login.agent_first and login.credentials.agent and login.credentials.keys:
                     return _RetryError(error, msgspec.structs.replace(login, agent_first=True))
                 return error
+            case asyncssh.ChannelOpenError(code=asyncssh.OPEN_ADMINISTRATIVELY_PROHIBITED):
+                return TargetUnreachable(
+                    f"the jump host forbids forwarding to {endpoint}: check AllowTcpForwarding "
+                    "and PermitOpen in its sshd_config, and the key's options in authorized_keys"
+                )
             case asyncssh.ChannelOpenError():
                 return TargetOfflineError(
                     f"connection to {endpoint} through the jump host failed: {exc.reason}"
