@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import re
+import shutil
 import sys
 from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
@@ -14,6 +15,7 @@ from typing import BinaryIO
 from preflight.fetch.listing import RemoteFile
 from preflight.system.atomic import atomic_open
 from preflight.system.paths import ensure_private_directory
+from preflight.text import format_bytes
 
 _UNSAFE = re.compile(r"[\x00/] | ^\.(?=\.?$)", re.VERBOSE)
 _UNSAFE_ON_WINDOWS = re.compile(
@@ -36,6 +38,7 @@ class Destination:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._saved: set[tuple[int, int]] = set()  # by identity, as a disk may ignore case
+        self._sizes: dict[BinaryIO, int] = {}  # of the files that are being written
 
     def create(self) -> None:
         """Create the folder if it is new, hidden from Git and others: logs may hold secrets."""
@@ -53,12 +56,27 @@ class Destination:
         if path.exists() and _identity(path) in self._saved:
             raise OSError(errno.EEXIST, "another file has just been saved under that name")
         path.parent.mkdir(parents=True, exist_ok=True)
+        self._require_space(path.parent, file.size)
         with atomic_open(path) as stream:
-            yield stream
-        with suppress(OSError, OverflowError):  # a time that the disk cannot store
-            os.utime(path, (file.modified, file.modified))
+            self._sizes[stream] = file.size
+            try:
+                yield stream
+            finally:
+                del self._sizes[stream]
+        if file.modified:
+            with suppress(OSError, OverflowError):  # a time that the disk cannot store
+                os.utime(path, (file.modified, file.modified))
         if path.stat().st_ino:  # some network drives have no such numbers
             self._saved.add(_identity(path))
+
+    def _require_space(self, folder: Path, size: int) -> None:
+        """Refuse a file that does not fit beside the rest of those being written."""
+        usage = shutil.disk_usage(folder)
+        pending = sum(max(0, total - stream.tell()) for stream, total in self._sizes.items())
+        free = max(0, usage.free - pending)
+        if usage.total and size > free:  # some network drives report no sizes
+            sizes = f"it has {format_bytes(size)}, but only {format_bytes(free)} are free here"
+            raise OSError(errno.ENOSPC, f"{sizes}: make room, or choose another --dir")
 
 
 def _identity(path: Path) -> tuple[int, int]:

@@ -17,6 +17,7 @@ from preflight.interfaces.target import Become, Target
 from preflight.project.inventory.hosts import Host
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.system.cancellation import unwrap_exception_group
+from preflight.system.open_files import connections_that_fit
 from preflight.text import format_bytes
 
 _MAX_GROWTH_BYTES = 1024 * 1024
@@ -51,7 +52,7 @@ class Fetch:
         """Copy all files. Errors end up in the result of their target."""
         self._destination.create()
         last_seen = LastSeenRecorder(project)
-        slots = asyncio.Semaphore(concurrency)
+        slots = asyncio.Semaphore(connections_that_fit(concurrency))
 
         async def visit(host: Host, result: Fetched) -> None:
             try:
@@ -74,6 +75,7 @@ class Fetch:
         # On Windows, an administrator's remote session is elevated already.
         become = Become() if self._become and target.info.family != "windows" else None
         files: dict[str, RemoteFile] = {}  # paths may overlap
+        sparse: dict[str, RemoteFile] = {}
         for path in self._paths:
             try:
                 listing = await list_files(target, path, become)
@@ -84,6 +86,13 @@ class Fetch:
             else:
                 result.errors += [f"{path}: {error}" for error in listing.errors]
                 files |= {file.path: file for file in listing.files}
+                sparse |= {file.path: file for file in listing.sparse}
+        result.warnings += [
+            f"{path} is left out, as it is a sparse file of {format_bytes(file.size)}: "
+            "name it to fetch it"
+            for path, file in sparse.items()
+            if path not in files
+        ]
         result.listed_bytes = sum(file.size for file in files.values())
         for file in files.values():
             local = self._destination.path(result.target, file.names)

@@ -151,7 +151,8 @@ async def follow(
 
 async def _newest(target: Target, path: str, *, as_root: bool) -> Tail:
     become = Become() if as_root and target.info.family != "windows" else None
-    found, errors = await list_files(target, path, become)
+    listing = await list_files(target, path, become)
+    found, errors = [*listing.files, *listing.sparse], listing.errors
     if not found:
         raise TargetError(errors[0] if errors else "the folder has no files")
     return Tail(target, max(found, key=lambda file: file.modified).path, become)

@@ -7,6 +7,7 @@ relative names come from the target, and each is compared with the parts again.
 
 from __future__ import annotations
 
+import asyncio
 import re
 import shlex
 from importlib.resources import files
@@ -18,29 +19,40 @@ from preflight.errors import TargetError
 from preflight.interfaces.target import Become, Script, ScriptTarget, Target
 
 MAX_FILES = 100_000
+TIMEOUT_S = 300.0
 _MAX_LISTING_BYTES = 300 * MAX_FILES
+_BLOCK_BYTES = 512
+_MAX_HOLE_BYTES = 1024**3
 _WILDCARDS = {"*": ".*", "?": "."}
 _HOME = re.compile(r"~[A-Za-z0-9_.-]*/")
 _MISSING = "no such file or folder"
 
-# A file's size, time and name. A name may contain a newline, but not two slashes.
-_RECORD = re.compile(r"(\d{1,20}) (-?\d{1,12}) \./(.+?)//\n", re.DOTALL)
+# A file's size, its blocks if known, its time and its name.
+# A name may contain a newline, but not two slashes.
+_RECORD = re.compile(r"(\d{1,20})(?:\+(\d{1,20}))? (-?\d{1,12}) \./(.+?)//\n", re.DOTALL)
 
 # ls reports the closed folders that a pattern skips in silence. In some shells, .* also matches
-# the folder itself and its parent, which find leaves out.
+# the folder itself and its parent, which find leaves out. OpenWrt's BusyBox has no stat.
+# find exits with 1 for a file that it has complained about, and with more if it could not work.
 _POSIX_SCRIPT = r"""
 LC_ALL=C; export LC_ALL
 ls -d -- {base}. >/dev/null && CDPATH= cd -- {base}. || exit 1
-flag=-c format='%s %Y %n//'
-stat -c %s / >/dev/null 2>&1 || flag=-f format='%z %m %N//'
+if stat -c %s / >/dev/null 2>&1; then describe='exec stat -L -c "%s+%b %Y %n//" "$@"'
+elif stat -f %z / >/dev/null 2>&1; then describe='exec stat -L -f "%z+%b %m %N//" "$@"'
+else describe='set -f; for f do
+  line=$(ls -Lldn "$f") || continue
+  set -- $line
+  printf "%s %s %s//\n" "$5" "$(date -r "$f" +%s 2>/dev/null || echo 0)" "$f"
+done'; fi
 printf '%s\0' "$PWD"
 ls {searched} >/dev/null
 set -- ./{pattern}
 if [ $# = 1 ] && [ ! -e "$1" ]; then exit 1; fi
 if [ $# = 1 ] && [ ! -f "$1" ] && [ ! -d "$1" ]; then echo 'not a regular file' >&2; exit 1; fi
 find -H "$@" \( -path '*/..' -o -path '*/.' \) -prune \
-  -o -type f -exec stat -L "$flag" "$format" {{}} +
-exit 0
+  -o -type f -exec sh -c "$describe" sh {{}} +
+code=$?
+[ $code -le 1 ] || echo "find ended with exit code $code, so files may be missing" >&2
 """
 
 
@@ -50,7 +62,7 @@ class RemoteFile(NamedTuple):
     path: str
     names: list[str]
     size: int
-    modified: int
+    modified: int  # 0 if unknown
 
 
 class Listing(NamedTuple):
@@ -58,6 +70,8 @@ class Listing(NamedTuple):
 
     files: list[RemoteFile]
     errors: list[str]
+    sparse: list[RemoteFile]
+    """Left out, since they were not named and are huge but almost empty, like ``lastlog``."""
 
 
 class _Reply(msgspec.Struct):
@@ -72,24 +86,42 @@ async def list_files(target: Target, path: str, become: Become | None) -> Listin
     """List the files of ``path``. Raises :class:`TargetError` if it matches nothing."""
     is_windows = target.info.runtime_kind == "windows-powershell"
     base, parts = _split(path.replace("\\", "/") if is_windows else path)
-    if is_windows:
-        reply = await _ask_windows(cast("ScriptTarget", target), base, parts)
-    else:
-        reply = await _ask_posix(target, base, parts, become)
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            if is_windows:
+                reply = await _ask_windows(cast("ScriptTarget", target), base, parts)
+            else:
+                reply = await _ask_posix(target, base, parts, become)
+    except TimeoutError:
+        raise TargetError(
+            f"not listed within {TIMEOUT_S:g} s: name a smaller folder, or check its mounts"
+        ) from None
     records = _RECORD.findall(reply.records)
     if len(records) > MAX_FILES:
         raise _too_many()
+    if unread := _RECORD.sub("", reply.records).strip():
+        reply.errors.append(f"files may be missing, as the list has {unread[:80]!r} in it")
 
     flags = re.DOTALL | (re.IGNORECASE if is_windows else re.NOFLAG)
     patterns = [re.compile(_regex(part), flags) for part in parts]
     found: list[RemoteFile] = []
-    for size, modified, name in records:
+    sparse: list[RemoteFile] = []
+    for size, blocks, modified, name in records:
         names = name.split("/")
         if not _was_asked_for(names, patterns):
             raise TargetError(f"the target listed {name!r}, which was not asked for")
         remote = reply.base.rstrip("/\\" if is_windows else "/") + "/" + name
-        found.append(RemoteFile(remote, [*_base_names(base), *names], int(size), int(modified)))
-    return Listing(sorted(found), reply.errors)
+        file = RemoteFile(remote, [*_base_names(base), *names], int(size), int(modified))
+        if names != parts and _is_almost_empty(file.size, int(blocks or 0)):
+            sparse.append(file)
+        else:
+            found.append(file)
+    return Listing(sorted(found), reply.errors, sparse)
+
+
+def _is_almost_empty(size: int, blocks: int) -> bool:
+    """Some network file systems report no blocks for any file, so 0 says nothing."""
+    return size > _MAX_HOLE_BYTES and 0 < blocks * _BLOCK_BYTES < size // 1000
 
 
 def _split(path: str) -> tuple[str, list[str]]:

@@ -11,9 +11,10 @@ import pytest
 
 from preflight.apps import list_apps
 from preflight.errors import PreflightError
-from preflight.fetch import download, follow
+from preflight.fetch import download, follow, listing
 from preflight.fetch.download import Fetch
 from preflight.fetch.follow import MAX_BYTES, Tail
+from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.targets import make_target
 from tests.support.command import environment, preflight
@@ -195,6 +196,54 @@ def test_target_never_decides_where_a_file_lands(folder, tmp_path, name):
     assert done.code == 1
     assert "which was not asked for" in done.out
     assert list(contents(tmp_path / "fetched")) == [".gitignore"]
+
+
+def fetch_with_program(tmp_path, folder, name, script):
+    write_inventory(tmp_path, {"name": "there", "transport": "local"})
+    write_program(folder / name, script)
+    env = environment(tmp_path, PATH=f"{folder}:/usr/bin:/bin")
+    return preflight(tmp_path, "fetch", "-t", "there", f"{folder}/logs", env=env)
+
+
+def test_target_needs_no_stat(folder, tmp_path):
+    wanted = {"a *.log": b"a" * 2 * MIB, "old/two\nlines": b""}
+    create(folder / "logs", wanted)
+    os.utime(folder / "logs/a *.log", (1e9, 1e9))
+    assert fetch_with_program(tmp_path, folder, "stat", "exit 127").code == 0
+    assert contents(copy_of(tmp_path, folder / "logs")) == wanted
+    assert copy_of(tmp_path, folder / "logs/a *.log").stat().st_mtime == 1e9
+
+
+@pytest.mark.parametrize(
+    ("name", "script"), [("find", "exit 137"), ("find", "echo bad >&2; exit 1"), ("stat", "echo ?")]
+)
+def test_failed_listing_is_no_empty_folder(folder, tmp_path, name, script):
+    create(folder, {"logs/app.log": b"log"})
+    done = fetch_with_program(tmp_path, folder, name, script)
+    assert done.code == 1
+    assert "has no files" not in done.out
+
+
+async def test_listing_that_hangs_ends(folder, tmp_path, monkeypatch):
+    write_inventory(tmp_path, {"name": "there", "transport": "local"})
+    write_program(folder / "find", "sleep 1000")
+    monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
+    monkeypatch.setattr(listing, "TIMEOUT_S", 0.1)
+    fetch = Fetch([Host(name="there", transport="local")], [str(folder)], tmp_path, become=False)
+    await fetch.run(tmp_path, 1)
+    assert "not listed within 0.1 s" in fetch.results[0].errors[0]
+
+
+def test_sparse_file_does_not_fill_the_disk(folder, tmp_path):
+    write_inventory(tmp_path, {"name": "there", "transport": "local"})
+    create(folder, {"app.log": b"log", "lastlog": b"x" * 5000})
+    os.truncate(folder / "lastlog", shutil.disk_usage(tmp_path).total + 1024 * MIB)
+    whole = preflight(tmp_path, "fetch", "-t", "there", str(folder))
+    named = preflight(tmp_path, "fetch", "-t", "there", f"{folder}/lastlog")
+    assert (whole.code, named.code) == (0, 1)
+    assert "lastlog is left out" in whole.out + whole.err
+    assert "are free here" in named.out
+    assert contents(copy_of(tmp_path, folder)) == {"app.log": b"log"}
 
 
 def test_two_files_do_not_share_one_name(tmp_path):
