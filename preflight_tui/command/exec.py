@@ -49,6 +49,11 @@ def add_arguments(parser: ArgumentParser) -> None:
         action="store_true",
         help=f"run as root; a password for sudo comes from the variable {PASSWORD_VARIABLE}",
     )
+    parser.add_argument(
+        "--become-user",
+        metavar="NAME",
+        help="run as this account, with its display, sound and services; not on Windows",
+    )
     add_secret_variable_flag(parser)
     add_run_flags(parser)
     parser.set_defaults(shows_output=True)
@@ -58,6 +63,8 @@ def usage_error(args: Namespace) -> str:
     """Return an error message if the command is empty or does not follow ``--``."""
     if "--" not in args.argv or args.argv[args.argv.index("--") + 1 :] != args.command:
         return "put the command after --, as in: exec -t lobby -- df -h"
+    if args.become_user is not None and not args.become_user.strip():
+        return "--become-user is empty: name an account"
     return "" if args.command[0].strip() else "the command is empty"
 
 
@@ -68,7 +75,9 @@ def run(args: Namespace) -> int:
 
     project = find_project(Path.cwd())
     is_windows = {implies_windows(host.transport) for host in select(project, args.target)}
-    text = ad_hoc_playbook(args.command, is_windows, become=args.become)
+    text = ad_hoc_playbook(
+        args.command, is_windows, become=args.become, user=args.become_user or ""
+    )
     request = Request(
         playbook=save_playbook(project.folder, text),
         targets=args.target,

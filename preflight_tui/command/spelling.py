@@ -20,6 +20,7 @@ SAFEGUARD_FLAGS = frozenset(
         "--allow-plaintext-secrets-in-bundle",
         "--apply",
         "--become",
+        "--become-user",
         "--contact-device",
         "--local",
         "--max-failed",
@@ -55,7 +56,7 @@ _ANSIBLE_HINTS = {
     ("--list-hosts", "--list-tags", "--list-tasks"): "'plan PLAYBOOK' lists targets and tasks",
     ("-b",): "write 'become: true' in the playbook",
     ("-K", "--ask-become-pass"): "use --secret-var become_password",
-    ("-u", "--user"): "set 'username' in the inventory",
+    ("-u", "--user"): "set 'username' in the inventory; exec also has --become-user",
 }
 # These flags keep the abbreviations that a newer flag of the command would make ambiguous.
 _PREFERRED_FLAGS = {

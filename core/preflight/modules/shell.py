@@ -98,6 +98,7 @@ from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec
 from preflight.scripting.posix import IS_MISSING
+from preflight.scripting.user_session import in_session, session_hint
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
@@ -216,7 +217,7 @@ class ShellModule(CommandModule):
             probe = msgspec.structs.replace(params, script=None, cmd=as_text(cmd), args=rest)
             result = await self.run(probe, _env(params), ctx)
             if result.exit_code not in (0, 1):
-                problem = _start_failure(probe, result) or _failure_message(probe, result)
+                problem = _start_failure(probe, result) or _failure_message(probe, result, ctx)
                 if result.exit_code < 126:  # higher codes: never started, or killed
                     problem += "; it must exit with 0 or 1: "
                     problem += "use [sh, -c, '… || exit 1'] for other codes"
@@ -241,14 +242,14 @@ class ShellModule(CommandModule):
         if problem := _start_failure(params, result):
             raise NotStartedError(problem)
         if result.exit_code != 0:
-            raise ModuleError(_failure_message(params, result))
+            raise ModuleError(_failure_message(params, result, ctx))
         lines = len((params.script or "").strip().splitlines())
         what = f"a script of {lines} lines" if lines > 1 else _display_command(params)
         return ApplyResult(message=only_line(result, f"ran {what}"))
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
-        return await ctx.exec(_script(params), env=env, stream=True)
+        return await ctx.exec(in_session(_script(params), ctx.become), env=env, stream=True)
 
 
 def validate_env(env: dict[str, Scalar]) -> None:
@@ -312,13 +313,15 @@ def folder_failure(folder: str | None, result: ExecResult) -> str:
     return ""
 
 
-def _failure_message(params: ShellParams, result: ExecResult) -> str:
+def _failure_message(params: ShellParams, result: ExecResult, ctx: TaskContext) -> str:
     last = _last_line(result)
     if params.cmd and re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
         problem = "a script whose first line names a missing interpreter"
         return f"{params.cmd} is {problem}: install that, or save the script with LF line endings"
     name = params.cmd or "the script"
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
+    if hint := session_hint(last, ctx.become):
+        return f"{last} ({ended}); {hint}"
     return f"{last} ({ended})" if last else ended  # cause first, as summaries truncate
 
 

@@ -43,6 +43,7 @@ def test_failed_script_can_be_retried_while_its_run_is_kept(project):
         (["--", "true"], "required: -t"),
         (["-t", "a", "ls", "-q"], "put the command after --"),
         (["-t", "a", "--", " "], "the command is empty"),
+        (["-t", "a", "--become-user", "", "--", "true"], "--become-user is empty"),
         (["-t", "", "--", "true"], "-t is empty"),
     ],
 )

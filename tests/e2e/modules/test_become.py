@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import shutil
 import signal
+import subprocess
 from pathlib import Path
 from typing import cast
 
@@ -11,8 +13,9 @@ import pytest
 
 from tests.support.become_fixtures import BecomeSandbox, become_skip_reason, owner_of
 from tests.support.processes import sleepers, unique_duration
-from tests.support.sshd import PASSWORD
+from tests.support.sshd import ACCOUNTS, PASSWORD
 from tests.support.waiting import wait_until
+from tests.support.x11 import x_server
 
 pytestmark = [
     pytest.mark.skipif(bool(become_skip_reason()), reason=become_skip_reason() or "-"),
@@ -182,3 +185,21 @@ def test_cancel_kills_root_processes(tmp_path: Path, account: str, trap: str) ->
     assert sleepers(seconds) == []
     (stopped,) = [event for event in events(outcome.out) if event["type"] == "target_op_cancelled"]
     assert stopped.get("survivors", []) == []
+
+
+@pytest.mark.skipif(not all(map(shutil.which, ("Xvfb", "xwd"))), reason="needs Xvfb and xwd")
+def test_exec_reaches_the_display_of_the_account_that_it_becomes(tmp_path: Path) -> None:
+    sandbox = BecomeSandbox(tmp_path, "free")
+    inventory = "inventory: {hosts: [{name: a, transport: local}]}"
+    (sandbox.folder / "preflight.yml").write_text(inventory)
+    command = "exec", "-t", "a", "--become-user", "asks", "--", "xwd -root -silent >/dev/null"
+    assert "no desktop of asks answers" in sandbox.run(*command).out
+    uid = ACCOUNTS["asks"]
+    with (
+        x_server(":174"),
+        subprocess.Popen(
+            ["cat"], stdin=subprocess.PIPE, env={"DISPLAY": ":174"}, user=uid, group=uid
+        ),
+    ):
+        outcome = sandbox.run(*command)
+    assert outcome.code == 0, outcome.out

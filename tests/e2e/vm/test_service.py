@@ -8,6 +8,7 @@ from preflight.doctor import modules
 from preflight.doctor.operations import Operations
 from preflight.doctor.report import Report
 from preflight.errors import ModuleError
+from preflight.interfaces.target import Become
 from preflight.modules import BUILTINS, service
 from preflight.project.inventory.hosts import Host
 from tests.support.doctor import steps
@@ -120,8 +121,15 @@ async def test_user_unit_waits_for_a_manager_that_is_starting(vm, bench, monkeyp
     hook = 'sleep() { touch /run/asked; command sleep "$@"; }'
     monkeypatch.setattr(service, "_AS_USER", hook + service._AS_USER)
     await bench.apply("user", name="panel", uid=4100)
+    is_active = {"script": "systemctl --user is-active idle"}
+    bench.change_context(become=Become(user="panel"))
+    with pytest.raises(ModuleError, match=r"no session of panel.*enable-linger panel"):
+        await bench.apply("shell", **is_active)
+    bench.change_context(become=None)
     vm.run("loginctl enable-linger panel")
     await bench.converge("service", name="idle", user="panel", state="running")
+    bench.change_context(become=Become(user="panel"))
+    assert (await bench.apply("shell", **is_active)).message == "active"
     vm.run("pgrep -u panel -x sleep; loginctl disable-linger panel")
 
 

@@ -23,6 +23,7 @@ NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
 
 _ESCAPED_BRACES = "{{ '{{' }}"
 _IS_WINDOWS = "facts.os.family == 'windows'"
+_NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 _MAX_NAME_CHARS = 60
 _BARE_WORD = re.compile(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
 _SINGLE_QUOTE = re.compile("['\u2018-\u201b]")  # PowerShell also accepts typographic quotes
@@ -34,13 +35,14 @@ def implies_windows(transport: str) -> bool | None:
 
 
 def ad_hoc_playbook(
-    command: Sequence[str], is_windows: Set[bool | None], *, become: bool = False
+    command: Sequence[str], is_windows: Set[bool | None], *, become: bool = False, user: str = ""
 ) -> str:
     """Return a playbook that runs ``command`` in each target's shell.
 
     One string is a script; several are a program and its literal arguments. ``is_windows`` holds
     the value for each target, with ``None`` where it is unknown. ``become`` means root, so it
-    does not apply to Windows, where a remote administrator is elevated already.
+    does not apply to Windows, where a remote administrator is elevated already. ``user`` is
+    another account to become, which fails there.
     """
     import yaml  # deferred: the console rarely needs it
 
@@ -54,11 +56,15 @@ def ad_hoc_playbook(
     }
     if become:
         posix["become"] = BECOME
-    windows = {
+    windows: dict[str, object] = {
         "name": name,
         "id": POWERSHELL_COMMAND_ID,
         "powershell": {"script": _literal(powershell)},
     }
+    if user:
+        posix["become"] = {**BECOME, "user": _literal(user)}
+        del windows["powershell"]
+        windows["assert"] = {"that": False, "fail_msg": _NO_USER_ON_WINDOWS}
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):
         tasks = [{**posix, "when": f"not ({_IS_WINDOWS})"}, {**windows, "when": _IS_WINDOWS}]

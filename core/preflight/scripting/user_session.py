@@ -1,0 +1,65 @@
+"""Let a command reach the bus, sound server and display of the account that it has become.
+
+sudo sets none of their variables. They are looked up for each command, in its own script, because
+an earlier task may have started or restarted the session.
+"""
+
+from __future__ import annotations
+
+import re
+
+from preflight.interfaces.target import Become
+
+# Variables that are set already stay. The display is that of the account's first process whose
+# display still exists; a compositor without clients has only its socket.
+_ENTER = r"""eval "$(
+  exec 2>/dev/null </dev/null
+  runtime=${XDG_RUNTIME_DIR:-/run/user/$(id -u)}
+  if [ -z "$XDG_RUNTIME_DIR" ] && [ -O "$runtime" ]; then echo "export XDG_RUNTIME_DIR=$runtime"; fi
+  if [ -z "$DBUS_SESSION_BUS_ADDRESS" ] && [ -S "$runtime/bus" ]; then
+    echo 'export DBUS_SESSION_BUS_ADDRESS="unix:path=$XDG_RUNTIME_DIR/bus"'
+  fi
+  [ -z "${DISPLAY+set}${WAYLAND_DISPLAY+set}" ] || exit
+  has_display() {
+    if [ -n "$WAYLAND_DISPLAY" ]; then cd "$runtime" && [ -S "$WAYLAND_DISPLAY" ]; return; fi
+    number=${DISPLAY#:}
+    [ -r "${XAUTHORITY:-/}" ] && grep -q "/.X11-unix/X${number%.*}\$" /proc/net/unix
+  }
+  names='DISPLAY|XAUTHORITY|WAYLAND_DISPLAY|SWAYSOCK'
+  for file in $(grep -ls DISPLAY= /proc/[0-9]*/environ | sort -t/ -k3n); do
+    [ -O "$file" ] || continue
+    exports=$(tr '\0\n' '\n ' <"$file" | sed -nE "s/^($names)=([^']*)\$/export \1=\${\1-'\2'}/p")
+    if (eval "$exports" && has_display); then printf '%s\n' "$exports"; break; fi
+  done
+  for name in wayland-0 wayland-1; do
+    [ ! -S "$runtime/$name" ] || echo "export WAYLAND_DISPLAY=\${WAYLAND_DISPLAY-$name}"
+  done
+)"
+"""
+_NO_DISPLAY = re.compile(r"(?i)(can't|cannot|unable to|failed to) (open|connect to) display")
+_NO_SERVICES = re.compile(
+    r"""Failed\ to\ connect\ to\ (user\ scope\ bus|bus:\ (No\ medium|\$DBUS))
+    |pa_context_connect\(\)\ failed | Could\ not\ connect\ to\ PipeWire""",
+    re.VERBOSE,
+)
+
+
+def in_session(script: str, become: Become | None) -> str:
+    """Return ``script`` with the session's variables, if it becomes an account other than root."""
+    return _ENTER + script if _account(become) else script
+
+
+def session_hint(stderr: str, become: Become | None) -> str:
+    """Return advice if a command has failed for lack of a session, or ""."""
+    needs_display = _NO_DISPLAY.search(stderr)
+    if not needs_display and not _NO_SERVICES.search(stderr):
+        return ""
+    if not (user := _account(become)):
+        return "run it as the desktop's account: become: {user: NAME}, or exec --become-user NAME"
+    if needs_display:
+        return f"no desktop of {user} answers: sign that account in"
+    return f"no session of {user} answers: sign it in, or run loginctl enable-linger {user}"
+
+
+def _account(become: Become | None) -> str:
+    return "" if become is None or become.user in ("root", "0") else become.user
