@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import re
 from argparse import ArgumentParser, Namespace
+from pathlib import Path
 from typing import cast
 
+from preflight.engine.queries import read_action
 from preflight.modules import BUILTINS
+from preflight.project.actions import BUILTIN_PREFIX, builtin_actions
 from preflight.project.inventory.loader import RawProject
 from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook, RawTask
 from preflight.project.schema import schema_of
+from preflight.project.templating.inputs import Input
 from preflight_tui.command.shared.manual import key_descriptions, without_links
 from preflight_tui.command.shared.module_reference import Param, params_of, summary
 from preflight_tui.command.shared.printing import print_json
@@ -22,6 +26,17 @@ _FILES = {
     "config": (RawProject, "keys of preflight.yml"),
 }
 _TEMPLATE = {"type": "string", "pattern": r"\{\{"}
+_SECRET = {"type": "string", "pattern": "^secret:"}
+_INPUT_FORMS: dict[str, list[_Schema]] = {  # all that a run converts to each type
+    "string": [{"type": ["string", "number", "boolean"]}],
+    "path": [{"type": ["string", "number", "boolean"]}],
+    "int": [{"type": "integer"}, {"type": "string", "pattern": "^-?[0-9]+$"}],
+    "bool": [
+        {"type": "boolean"},
+        {"type": "integer", "minimum": 0, "maximum": 1},
+        {"type": "string", "pattern": "(?i)^(true|false|yes|no|on|off|0|1|)$"},
+    ],
+}
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -89,6 +104,40 @@ def _task_schema() -> _Schema:
             key: _or_template(child) for key, child in _properties(module_schema).items()
         }
         _properties(schema)[name] = {"description": summary(name), **module_schema}
+    actions = {name: read_action(name, Path.cwd()) for name in builtin_actions()}
+    _properties(schema)["uses"]["anyOf"] = [
+        *({"const": name, "description": action.description} for name, action in actions.items()),
+        {"type": "string", "pattern": f"^(?!{BUILTIN_PREFIX})"},
+    ]
+    schema["allOf"] = [_call_schema(name, action) for name, action in actions.items()]
+    return schema
+
+
+def _call_schema(name: str, action: RawAction) -> _Schema:
+    """Return the rule for the ``with`` of a task that uses a built-in action."""
+    required = [key for key, it in action.inputs.items() if it.required and it.default is None]
+    inputs = {
+        "properties": {key: _input_schema(it) for key, it in action.inputs.items()},
+        "additionalProperties": False,
+        "required": required,
+    }
+    return {
+        "if": {"properties": {"uses": {"const": name}}, "required": ["uses"]},
+        "then": {"properties": {"with": inputs}, "required": ["with"] if required else []},
+    }
+
+
+def _input_schema(declared: Input) -> _Schema:
+    schema: _Schema = {"description": declared.description}
+    if declared.default is not None:
+        schema["default"] = declared.default
+    forms = _INPUT_FORMS.get(declared.type or "")
+    if declared.choices:
+        texts = [str(choice) for choice in declared.choices]
+        numbers = [int(text) for text in texts if text.isdigit()]
+        forms = [{"enum": [*numbers, *texts]}]
+    if forms:
+        schema["anyOf"] = [*forms, _TEMPLATE, _SECRET, {"type": "null"}]
     return schema
 
 
@@ -119,7 +168,13 @@ def _with_descriptions(schema: _Schema, section: str) -> _Schema:
 
 
 def _or_template(schema: _Schema) -> _Schema:
-    """Extend a schema to accept a template string too."""
+    """Extend a schema to accept a template string too, at any depth."""
+    for option in map(as_dict, as_list(schema.get("anyOf")) or [schema]):
+        fields = _properties(option)
+        fields.update({name: _or_template(child) for name, child in fields.items()})
+        for key in ("items", "additionalProperties"):
+            if nested := as_dict(option.get(key)):
+                option[key] = _or_template(nested)
     metadata = {name: schema.pop(name) for name in ("description", "default") if name in schema}
     return {**metadata, "anyOf": [*cast("list[object]", schema.get("anyOf", [schema])), _TEMPLATE]}
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,6 +11,7 @@ import yaml
 from jsonschema import Draft7Validator
 
 from preflight.modules import BUILTINS
+from preflight.project.actions import builtin_actions, find_action
 from tests.support.command import preflight
 from tests.support.pages import PAGES, blocks
 
@@ -46,6 +48,11 @@ def test_examples_in_the_manual_are_valid(schemas: dict[str, Any]) -> None:
     [
         "{file: {dest: /a, contnt: x}}",
         "{file: {content: x}}",
+        "{uses: preflight/linux-ap}",
+        "{uses: preflight/linux-app}",
+        "{uses: preflight/linux-app, with: {name: a, comand: b}}",
+        "{uses: preflight/linux-app, with: {name: a, state: runing}}",
+        "{uses: preflight/linux-app, with: {name: [a]}}",
         "{service: {name: a, state: runing}}",
         "{shell: {cmd: a}, timeout: never}",
         "{shell: {cmd: a}, notify: [b]}",
@@ -87,3 +94,18 @@ def test_patterns_are_valid_in_javascript(schemas: dict[str, Any]) -> None:
     assert schemas["playbook"].is_valid({"tasks": [task]})
     task["registry"]["path"] = r"Software\X"
     assert not schemas["playbook"].is_valid({"tasks": [task]})
+
+
+def test_correct_calls_of_actions_are_valid(schemas: dict[str, Any]) -> None:
+    example = Path(__file__).parents[3] / "docs" / "example"
+    files = [*example.rglob("*.yml"), *(find_action(name, example) for name in builtin_actions())]
+    for file in files:
+        document = yaml.safe_load(file.read_text(encoding="utf-8"))
+        if kind := "action" if file.name == "action.yml" else kind_of(document):
+            assert not [entry.message for entry in schemas[kind].iter_errors(document)], file
+    tasks = [
+        {"uses": "media/player", "with": {"any": [1]}},
+        {"uses": "example.org/a/b@v1"},
+        {"uses": "preflight/linux-app", "with": {"name": 1, "state": "{{ state }}"}},
+    ]
+    assert schemas["playbook"].is_valid({"tasks": tasks})
