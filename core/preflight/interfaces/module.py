@@ -192,6 +192,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_unconfirmed: Callable[[KillReport], None] | None = None  # if set, replaces their reporting
     on_sent: Callable[[int], None] = lambda _: None  # receives the bytes of each upload
     on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
+    seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     # The next two serve plugins. This one receives an item's index, message and data.

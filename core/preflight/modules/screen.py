@@ -26,7 +26,8 @@ capturing at the first good frame.
 
 `motion` needs to see the picture change three times, so that a player that freezes just after
 starting does not pass. The first change must come within `frames` captures. For slides that last 20
-seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds.
+seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the `timeout` comes first,
+one change passes, with a warning.
 
 ## Comparing with a picture
 
@@ -63,6 +64,7 @@ import asyncio
 import hashlib
 import importlib
 import math
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -146,7 +148,10 @@ class ScreenModule:
         _expect_pillow()
         display = params.display or (ctx.render(_DEFAULT_DISPLAY) if ctx.render else "")
         pictures = [await _load_picture(name, ctx) for name in texts_in(params.like)]
+        start = time.monotonic()
         frames = [await _take_frame(ctx, display, pictures)]
+        # Generous, since a capture that ends after the timeout loses the result.
+        next_frame_s = parse_duration(params.interval) + 2 * (time.monotonic() - start) + 1
 
         async def take_another() -> None:
             await asyncio.sleep(parse_duration(params.interval))
@@ -157,6 +162,12 @@ class ScreenModule:
                 raise ModuleError(f"the screen {problem}", Reason.UNHEALTHY)
             await take_another()
         while params.motion and not _has_moved(frames, params.frames):
+            if len(_new_pictures(frames)) > 1 and ctx.seconds_left() < next_frame_s:
+                ctx.warn(
+                    "the picture changed, but too seldom to rule out a freeze: "
+                    "give the screen check a timeout that spans four slides"
+                )
+                return CheckResult(needs_change=False, message="the picture changed")
             await take_another()
         message = "the picture moves" if params.motion else "the screen shows a picture"
         return CheckResult(needs_change=False, message=message)
@@ -189,13 +200,17 @@ def _problem(frames: Sequence[_Frame], params: ScreenParams) -> str:
     return ""
 
 
-def _has_moved(frames: Sequence[_Frame], patience: int) -> bool:
-    """Return whether the frames so far show motion. Raise if the picture has stood for too long."""
-    new_pictures = [
+def _new_pictures(frames: Sequence[_Frame]) -> list[int]:
+    return [
         index
         for index, frame in enumerate(frames)
         if not frame.blank_colour and (index == 0 or frame.digest != frames[index - 1].digest)
     ]
+
+
+def _has_moved(frames: Sequence[_Frame], patience: int) -> bool:
+    """Return whether the frames so far show motion. Raise if the picture has stood for too long."""
+    new_pictures = _new_pictures(frames)
     changes, still = len(new_pictures) - 1, len(frames) - new_pictures[-1]
     if still >= patience * (_PATIENCE_AFTER_A_CHANGE if changes else 1):
         problem = "changed, but then did not move" if changes else "did not move"

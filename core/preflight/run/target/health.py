@@ -133,10 +133,12 @@ async def _run_check(spec: TaskSpec, context: TargetContext) -> CheckOutcome | N
         elif isinstance(event, Diagnostic | TargetOpCancelled):
             context.emit(replace(event, task=""))
 
-    # A task's own timeout cancels its path for good, and a check may be evaluated again.
-    task_run = TaskRun(replace(context, emit=emit), replace(spec, timeout=None), 0)
     inputs = context.module_inputs(spec.module)
     limit_s = spec.timeout or (None if inputs.only_waits else DEFAULT_TIMEOUT_S)
+    if limit_s is not None:
+        context = replace(context, check_deadline=asyncio.get_running_loop().time() + limit_s)
+    # A task's own timeout cancels its path for good, and a check may be evaluated again.
+    task_run = TaskRun(replace(context, emit=emit), replace(spec, timeout=None), 0)
     try:
         async with asyncio.timeout(limit_s):
             status = await task_run.run()

@@ -321,6 +321,7 @@ class TaskRun:
             on_sent=self.report.note_sent,
             on_lost_command=self.report.lost_commands.add,
             on_source=self._inputs.source_watch.note,
+            seconds_left=self._seconds_left,
             gallery=context.gallery,
             on_picture=context.on_picture,
             on_result=self._results.record,
@@ -373,6 +374,10 @@ class TaskRun:
     def _start_timer(self, seconds: float) -> None:
         cancel = self._context.control.cancel
         self._timer = asyncio.get_running_loop().call_later(seconds, cancel, self._path, "timeout")
+
+    def _seconds_left(self) -> float:
+        deadline = self._timer.when() if self._timer else self._context.check_deadline
+        return deadline - asyncio.get_running_loop().time()
 
     async def _tell_rollout(self, checks: Sequence[ItemResult]) -> bool:
         """A rollout may keep the task waiting for a soak, which its timeout does not count."""

@@ -1,13 +1,18 @@
 """What the screen module makes of drawn frames. Real captures are in tests/e2e."""
 
+import asyncio
 import io
 import random
+from types import SimpleNamespace
 
 import pytest
 from PIL import Image, ImageDraw, ImageFont
 
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.errors import ModuleError, Reason
 from preflight.modules import screen
+from preflight.request import Request
 from tests.support.modules import workbench
 
 SIZE = (640, 360)
@@ -185,3 +190,32 @@ async def test_a_wrong_param_says_nothing_about_the_screen(judge, tmp_path, para
     with pytest.raises(ModuleError, match=error) as caught:
         await judge(welcome("10:00"), **params)
     assert caught.value.reason is Reason.INVALID_PARAMS
+
+
+@pytest.mark.parametrize("section", ["tasks", "health"])
+async def test_slow_slides_pass_with_a_warning_before_the_timeout(tmp_path, monkeypatch, section):
+    slides = [clock("111"), clock("222")]
+    loop = asyncio.get_running_loop()
+    now = loop.time
+
+    async def capture(*_args, **_kwargs):
+        png = io.BytesIO()
+        slides.pop(0).save(png, "PNG")
+        return png.getvalue()
+
+    async def sleep(seconds):
+        monkeypatch.setattr(loop, "time", lambda: now() + seconds)
+
+    monkeypatch.setattr(screen, "capture", capture)
+    monkeypatch.setattr(
+        screen, "asyncio", SimpleNamespace(sleep=sleep, to_thread=asyncio.to_thread)
+    )
+    (tmp_path / "preflight.yml").touch()
+    playbook = tmp_path / "site.yml"
+    playbook.write_text(section + ": [{screen: {motion: true, interval: 3m}, timeout: 5m}]")
+    events = []
+    async with Engine(prepare(Request(playbook=playbook, health="also"))) as engine:
+        engine.add_sink(events.append)
+        await engine.run()
+    assert any("too seldom" in getattr(event, "summary", "") for event in events)
+    assert events[-1].exit_code == 0
