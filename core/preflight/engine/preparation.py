@@ -64,6 +64,7 @@ from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
+from preflight.validation.ambiguous_or import ambiguous_ors
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.tasks import invalid_params
@@ -209,6 +210,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
+        warnings += ambiguous_ors(self.playbook, self.plans)
         warnings += shadowed_vars(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += misspelt_inventory_names(self.playbook, self.project)

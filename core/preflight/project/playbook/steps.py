@@ -260,7 +260,9 @@ class StepReader:
             text = str(entry).strip() if isinstance(entry, str) else str(entry).lower()
             if text.startswith("{{"):
                 text = text.removeprefix("{{").removesuffix("}}").strip()
-            guarded = f"({text}) if {' and '.join(earlier)} else true" if earlier else text
+            # Before `and`, an `or` is a condition instead of a value with a fallback.
+            test = f"({text}) and true" if "or" in text.split() else text
+            guarded = f"({test}) if {' and '.join(earlier)} else true" if earlier else test
             if not check_template(text, condition=True, names=names):
                 templates.setdefault(text, f"{{{{ {guarded} }}}}")
                 earlier.append(f"({text})")

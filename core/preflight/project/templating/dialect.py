@@ -23,7 +23,7 @@ from preflight.project.templating.values import (
     as_map,
     as_text,
     compare,
-    has_value,
+    or_else,
     truth,
 )
 
@@ -88,7 +88,7 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters.clear()
         filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
         filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
-        filters.update(_has_value=has_value)
+        filters.update(_or_else=or_else)
         tests = cast("dict[str, object]", self.tests)
         tests.update(TESTS, _compare=compare)
         for table, names, check in (
@@ -242,23 +242,26 @@ def _check_bits(bits: int) -> None:
         raise TemplateError("the number is too large")
 
 
-def _ends_in_fallback(node: nodes.Expr) -> bool:
-    """Return whether an ``or`` ends in a literal text or number, which no condition would."""
-    while isinstance(node, nodes.Or):
-        node = node.right
-    return isinstance(node, nodes.Const) and type(node.value) in (str, int, float)
-
-
 class Rewriter(NodeTransformer):
     """Rewrites a Jinja syntax tree to use our truthiness, comparisons and limits.
 
     Command-line variables are always strings. So ``not``, ``and``, ``or`` and ``if`` treat
-    ``"false"`` and ``"no"`` as false, and ``8080 == "8080"`` is true. An ``or`` that ends in a
-    fallback, as in ``lang or 'en'``, is not a condition and keeps those words.
+    ``"false"`` and ``"no"`` as false, and ``8080 == "8080"`` is true. Outside a condition,
+    ``or`` can keep those words: see :func:`or_else`.
     """
 
     def __init__(self, dialect: Environment) -> None:
         self._dialect = dialect
+        self._conditions: dict[int, nodes.Node] = {}  # by identity, since equal nodes can recur
+
+    def mark_condition(self, node: nodes.Node) -> None:
+        """Note that only the truth of a node matters, before it is rewritten."""
+        if id(node) in self._conditions:
+            return
+        self._conditions[id(node)] = node
+        if isinstance(node, nodes.Template | nodes.Output | nodes.And | nodes.Or | nodes.CondExpr):
+            for child in node.iter_child_nodes():
+                self.mark_condition(child)
 
     def visit(self, node: nodes.Node, *args: object, **kwargs: object) -> nodes.Node:
         """Rewrite a node, and charge the value that it creates to the budget."""
@@ -293,6 +296,7 @@ class Rewriter(NodeTransformer):
 
     def visit_Not(self, node: nodes.Not) -> nodes.Node:
         """Test the operand with :func:`truth`."""
+        self.mark_condition(node.node)
         node = cast("nodes.Not", self.generic_visit(node))
         node.node = self._filter(node.node, "_truth")
         return node
@@ -304,11 +308,17 @@ class Rewriter(NodeTransformer):
             node.left = inner.left
             node.right = self._located(type(node)(inner.right, node.right), node)
         is_and = isinstance(node, nodes.And)
-        # In `flag and 'a' or 'b'`, the left side can be the flag.
-        is_fallback = not is_and and _ends_in_fallback(node) and not isinstance(inner, nodes.And)
+        is_condition = id(node) in self._conditions
+        if is_condition:
+            self.mark_condition(node.right)  # it may be new
+        if is_and:
+            self.mark_condition(node.left)
         self.generic_visit(node)
-        test = self._filter(node.left, "_has_value" if is_fallback else "_truth")
-        branches = (node.right, node.left) if is_and else (node.left, node.right)
+        test, right = self._filter(node.left, "_truth"), node.right
+        # In `flag and 'a' or 'b'`, the left side can be the flag.
+        if not (is_and or is_condition or isinstance(inner, nodes.And)):
+            right = self._filter(node.left, "_or_else", right)
+        branches = (right, node.left) if is_and else (node.left, right)
         return self._located(nodes.CondExpr(test, *branches), node)
 
     def visit_Or(self, node: nodes.Or) -> nodes.Node:
@@ -317,6 +327,7 @@ class Rewriter(NodeTransformer):
 
     def visit_If(self, node: nodes.If | nodes.CondExpr) -> nodes.Node:
         """Test the condition with :func:`truth`."""
+        self.mark_condition(node.test)
         self.generic_visit(node)
         node.test = self._filter(cast("nodes.Expr", node.test), "_truth")
         return node
@@ -327,6 +338,8 @@ class Rewriter(NodeTransformer):
 
     def visit_For(self, node: nodes.For) -> nodes.Node:
         """Count the iterations against the loop limit."""
+        if node.test is not None:
+            self.mark_condition(node.test)
         node = cast("nodes.For", self.generic_visit(node))
         node.iter = self._filter(cast("nodes.Expr", node.iter), "_counted")
         return node
@@ -340,8 +353,8 @@ class Rewriter(NodeTransformer):
         args: list[nodes.Expr] = [nodes.Const(operand.op), operand.expr]
         return self._located(nodes.Test(node.expr, "_compare", args, [], None, None), node)
 
-    def _filter(self, node: nodes.Expr, name: str) -> nodes.Expr:
-        return self._located(nodes.Filter(node, name, [], [], None, None), node)
+    def _filter(self, node: nodes.Expr, name: str, *args: nodes.Expr) -> nodes.Expr:
+        return self._located(nodes.Filter(node, name, list(args), [], None, None), node)
 
     def _located(self, new: nodes.Expr, old: nodes.Node) -> nodes.Expr:
         new.set_lineno(old.lineno)

@@ -156,6 +156,10 @@ def compile_text(
     tree = parse(text, condition=condition, names=loop_names)
     uses_loop_vars = not names_in(tree).isdisjoint(loop_names)
     with wrap_errors(text):
+        rewriter = Rewriter(VALUES)
+        if condition:
+            rewriter.mark_condition(tree)
+        rewriter.visit(tree)
         finish = _unchecked if condition else _checked  # conditions accept unset env variables
         return Compiled(_compile_tree(tree, finish), uses_loop_vars)
 
@@ -207,7 +211,6 @@ def _secret_function(find: FindSecret) -> Callable[[object], str | bytes]:
 
 def _compile_tree(tree: nodes.Template, finish: Finish) -> Evaluator:
     """Compile a value. A template that is a single expression keeps that value's type."""
-    Rewriter(VALUES).visit(tree)
     expression = single_expression(tree)
     if expression is None:
         template = VALUES.from_string(tree)

@@ -95,9 +95,16 @@ def truth(value: object) -> bool:
     return bool(value)  # raises UndefinedError for an undefined value
 
 
-def has_value(value: object) -> bool:
-    """Return a value's truth as in Jinja, where the only false text is the empty one."""
-    return bool(_unset_env_as_empty(value))
+def or_else(value: object, other: object) -> object:
+    """Return ``value or other`` for a false ``value``, outside a condition.
+
+    A word such as ``no`` is a value too, and is kept unless ``other`` is a switch.
+    """
+    is_switch = isinstance(other, bool) or (
+        isinstance(other, str) and other.strip().lower() in ("true", "yes")
+    )
+    is_word = isinstance(value, str) and value != ""
+    return value if is_word and not is_switch and not isinstance(other, Undefined) else other
 
 
 def compare(left: object, operator: str, right: object) -> bool:

@@ -421,19 +421,21 @@ WORDS = Scope(
 @pytest.mark.parametrize(
     ("expression", "value"),
     [
-        ("[lang or 'en', cec or 'on', volume or 70, flag or 'true']", ["no", "off", "0", "false"]),
+        ("[lang or 'en', cec or 'on', volume or 70]", ["no", "off", "0"]),
+        ("[lang or usual, volume or loud, lang or 'e' ~ 'n']", ["no", "0", "no"]),
+        ("[flag or 'true', flag or other, lang or 'yes']", ["true", "true", "yes"]),
         ("[empty or 'en', 0 or 70, none or 'en', env.PREFLIGHT_UNSET or 1]", ["en", 70, "en", 1]),
         ("[empty or cec or 'on', cec or empty or 'on']", ["off", "off"]),
         ("[flag and 'a' or 'b', empty or flag and 'a' or 'b']", ["b", "b"]),
         ("(lang or 'en') == 'no' and yes", True),
-        # Without a literal text or number it joins switches, which -e gives as strings.
+        # It also joins switches, which -e gives as strings.
         (
             "[flag or yes, cec or other, flag or false, flag and yes]",
             [True, "true", False, "false"],
         ),
     ],
 )
-def test_literal_fallback_replaces_only_an_empty_value(expression, value):
+def test_fallback_replaces_only_an_empty_value(expression, value):
     assert render("{{ " + expression + " }}", WORDS) == value
 
 
