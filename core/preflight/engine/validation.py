@@ -17,7 +17,12 @@ from preflight.validation.secrets import (
     recipient_mismatches,
     validate_secrets,
 )
-from preflight.validation.tasks import known_param_problems, missing_keys, unsupported_tasks
+from preflight.validation.tasks import (
+    known_param_problems,
+    missing_keys,
+    source_warnings,
+    unsupported_tasks,
+)
 from preflight.validation.template_files import template_files, template_problems
 from preflight.validation.variables import undefined_vars
 
@@ -27,7 +32,8 @@ def blocking_errors(prepared: Prepared) -> list[Problem]:
     _ask_about_become(prepared)
     files = template_files(prepared.playbook)
     undefined = undefined_vars(prepared.playbook, prepared.plans, on_all=True, files=files)
-    return [*undefined, *template_problems(files), *param_errors(prepared)]
+    params = param_errors(prepared, conditional_sources=True)
+    return [*undefined, *template_problems(files), *params]
 
 
 def _ask_about_become(prepared: Prepared) -> None:
@@ -64,7 +70,7 @@ def all_errors(prepared: Prepared) -> list[Problem]:
     plans = prepared.plans if prepared.project.has_inventory else []
     unsupported = unsupported_tasks(prepared.playbook, prepared.discovery, plans)
     keys = missing_keys(prepared.plans)
-    invalid = [*undefined, *template_problems(files), *param_errors(prepared, installers=True)]
+    invalid = [*undefined, *template_problems(files), *param_errors(prepared)]
     return [*invalid, *unsupported, *keys, *secrets]
 
 
@@ -88,6 +94,7 @@ def all_warnings(prepared: Prepared) -> list[Problem]:
         *secret_warnings,
         *recipient_warnings,
         *playbook_warnings,
+        *source_warnings(prepared.playbook, prepared.discovery, prepared.plans),
         *host_warnings,
         *_unvalidated_plugins(prepared),
     ]
@@ -103,10 +110,14 @@ def _unvalidated_plugins(prepared: Prepared) -> Iterator[Problem]:
             yield Problem(message, file=str(prepared.playbook.path))
 
 
-def param_errors(prepared: Prepared, *, installers: bool = False) -> list[Problem]:
+def param_errors(prepared: Prepared, *, conditional_sources: bool = False) -> list[Problem]:
     """Return the params that do not match their module's schema, or that undo another task."""
     schemas = CachedSchemas(prepared.discovery, lambda plugin: _refresh(prepared, plugin))
     problems = known_param_problems(
-        prepared.playbook, prepared.discovery, prepared.plans, schemas, installers=installers
+        prepared.playbook,
+        prepared.discovery,
+        prepared.plans,
+        schemas,
+        conditional_sources=conditional_sources,
     )
     return [*problems, *prepared.conflicts.errors]

@@ -38,16 +38,14 @@ def known_param_problems(
     plans: Sequence[TargetPlan],
     schemas: CachedSchemas,
     *,
-    installers: bool,
+    conditional_sources: bool,
 ) -> list[Problem]:
     """Validate params against built-in and cached plugin schemas, and check source files.
 
     A plugin without a cached schema is skipped. A template that needs more than
-    variables matches any type. A missing source file is accepted if its task may be skipped, or if
-    an earlier task may create it on the controller. A run does not look for ``installers``, since
-    a target that has the product needs none.
+    variables matches any type. The sources of a task with a ``when`` count only with
+    ``conditional_sources``. Installers never do, since a target that has the product needs none.
     """
-    has_local_target = any(plan.host.transport == "local" for plan in plans)
     selected = _not_skipped(plans)
     plugins = discovery.names
     path = str(playbook.path)
@@ -61,7 +59,7 @@ def known_param_problems(
             problems.append(Problem(f"plugins: unknown plugin {name!r}{hint}", file=path))
         errors = schemas.violations(name, "config_schema", config)
         problems += [Problem(f"plugins.{name}.config: {message}", file=path) for message in errors]
-    may_create_files = False
+    needs_sources = {task.key for task in _source_readers(playbook, plugins, plans)}
     renderer = OfflineRenderer.shared_by(plans)
     for task in playbook.tasks:
         runs = _always_runs(task, selected)
@@ -75,17 +73,46 @@ def known_param_problems(
         if is_builtin(task.module, plugins):
             if not validated:
                 problems += [*_param_problems(task), *_partial_param_problems(task)]
-            if task.key in selected and not (has_local_target and may_create_files):
+            if task.key in needs_sources and (runs or conditional_sources):
                 reader = task if runs else _certain_reader(task, renderer)
-                problems += _missing_sources(reader, playbook.path, installers) if reader else ()
-            may_create_files = may_create_files or BUILTINS[task.module].creates_files
+                if reader is not None:
+                    problems += _missing_sources(reader, playbook.path, installers=False)
             continue
-        may_create_files = True
         if runs:
             problems += _plugin_problems(task, discovery)
         errors = schemas.violations(task.module, "params_schema", task.params)
         problems += [task.problem(f"{task.module}: {message}") for message in errors]
     return problems
+
+
+def source_warnings(
+    playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan]
+) -> Iterator[Problem]:
+    """Report missing installers and conditional sources, which a clone may lack on purpose."""
+    renderer, selected = OfflineRenderer.shared_by(plans), _not_skipped(plans)
+    for task in _source_readers(playbook, discovery.names, plans):
+        reader = None
+        if not _always_runs(task, selected):
+            reader = _certain_reader(task, renderer)
+        elif not BUILTINS[task.module].sources:  # otherwise they are errors
+            with suppress(PreflightError):
+                reader = prerender(task, renderer)
+        if reader is not None:
+            yield from _missing_sources(reader, playbook.path, installers=True)
+
+
+def _source_readers(
+    playbook: Playbook, plugins: Collection[str], plans: Sequence[TargetPlan]
+) -> Iterator[TaskSpec]:
+    """Yield the selected built-in tasks, up to one that may create files on the controller."""
+    has_local_target = any(plan.host.transport == "local" for plan in plans)
+    selected = _not_skipped(plans)
+    for task in playbook.tasks:
+        is_plugin = not is_builtin(task.module, plugins)
+        if task.key in selected and not is_plugin:
+            yield task
+        if has_local_target and (is_plugin or BUILTINS[task.module].creates_files):
+            return
 
 
 def invalid_params(playbook: Playbook, plugins: Collection[str]) -> Iterator[Problem]:
@@ -250,7 +277,7 @@ def _certain_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | Non
     return None
 
 
-def _missing_sources(task: TaskSpec, playbook: Path, installers: bool) -> Iterator[Problem]:
+def _missing_sources(task: TaskSpec, playbook: Path, *, installers: bool) -> Iterator[Problem]:
     builtin = BUILTINS[task.module]
     sources = [(name, text) for name in builtin.sources for text in texts_in(task.params.get(name))]
     if installers:
