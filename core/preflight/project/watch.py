@@ -15,6 +15,7 @@ from preflight.project.schema import Violation
 from preflight.project.selection import is_pattern, matches_any
 from preflight.project.settings import Duration
 from preflight.project.templating.scope import REFERENCE
+from preflight.project.untemplated import SECRET_CALL
 
 Kind: TypeAlias = Literal["offline", "no_login", "unhealthy", "unknown", "check_failed", "drift"]
 """What can be wrong with a target, the most important kind first."""
@@ -176,7 +177,8 @@ def _destination_violations(
 def _address_violations(
     path: tuple[str, ...], text: str, secrets: Collection[str]
 ) -> Iterator[Violation]:
-    if text and not text.startswith(REFERENCE) and not is_web_address(text):
+    has_secret = text.startswith(REFERENCE) or SECRET_CALL.search(text)
+    if text and not has_secret and not is_web_address(text):
         yield Violation(path, "must be an http:// or https:// address, or secret:NAME")
     yield from _unknown_secret(path, text, secrets)
 
@@ -184,8 +186,9 @@ def _address_violations(
 def _unknown_secret(
     path: tuple[str | int, ...], text: str, secrets: Collection[str]
 ) -> Iterator[Violation]:
-    name = text.removeprefix(REFERENCE)
-    if name != text and name not in secrets:
+    is_reference = text.startswith(REFERENCE)
+    names = [text.removeprefix(REFERENCE)] if is_reference else SECRET_CALL.findall(text)
+    for name in (name for name in names if name not in secrets):
         hint = did_you_mean(name, secrets) or f"; create it with: preflight secret encrypt {name}"
         yield Violation(path, f"secret {name!r} not found{hint}")
 

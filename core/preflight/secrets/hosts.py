@@ -11,10 +11,8 @@ from preflight import debug_log
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host, Jump
 from preflight.project.templating.scope import REFERENCE
+from preflight.project.untemplated import CREDENTIAL_FIELDS
 from preflight.secrets.identities import secret_error
-
-CREDENTIAL_FIELDS = ("password", "private_key", "private_key_passphrase")
-"""The host fields that may refer to a secret."""
 
 SecretLookup = Callable[[str], str | None]
 

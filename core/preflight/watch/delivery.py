@@ -24,6 +24,7 @@ import msgspec
 from preflight import __version__, debug_log
 from preflight.events.masking import Secrets, truncate
 from preflight.project.templating.scope import REFERENCE
+from preflight.project.untemplated import SECRET_CALL
 from preflight.project.watch import Destination, is_web_address
 from preflight.secrets.vault import Vault
 from preflight.system import pipes
@@ -44,8 +45,10 @@ _TEAMS_HOST = re.compile(r"\.(logic\.azure|powerplatform)\.")
 
 
 def reveal(text: str, vault: Vault) -> str:
-    """Return the value of ``secret:NAME``, or else ``text``. Raises :class:`PreflightError`."""
-    value = vault.find(text.removeprefix(REFERENCE)) if text.startswith(REFERENCE) else None
+    """Return ``text`` with the values of its secrets. Raises :class:`PreflightError`."""
+    if not text.startswith(REFERENCE):
+        return SECRET_CALL.sub(lambda call: reveal(REFERENCE + call[1], vault), text)
+    value = vault.find(text.removeprefix(REFERENCE))
     if value is None:
         return text
     debug_log.hide(value := value.removeprefix("\ufeff").strip())

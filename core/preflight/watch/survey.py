@@ -2,8 +2,8 @@
 
 1. Each playbook runs as an ordinary check with health, on the targets that it is meant for. An
    import is left out where its importer has just examined all of it (``imports.py``).
-2. The targets that no playbook has reached get a plain login. That is a problem in itself,
-   unless every playbook leaves them out.
+2. The targets that no playbook has reached get a plain login. That is a problem in itself
+   only if their playbook has been lost, as by a rename.
 3. What was seen of a target is discarded if an apply has worked on it meanwhile, since a machine
    in the middle of a change may look broken. The pass also withdraws from it at once.
 """
@@ -159,8 +159,10 @@ class Survey:
         return {target for target in free if not self.observations[target].is_unreachable}
 
     def _report_those_not_judged(self, library: Playbooks) -> None:
-        """Report the targets whose playbook is unknown, as after a rename or in a new checkout."""
-        for target in sorted(self.without_playbook):
+        """Report the targets whose playbook is lost. One that never had any is a spare."""
+        if not any(map(library.possible_for, self.without_playbook)):
+            return
+        for target in sorted(self.without_playbook & self._with_lost_playbook(library)):
             if possible := library.possible_for(target):
                 self.without_playbook.remove(target)
                 detail = (
@@ -169,6 +171,24 @@ class Survey:
                 )
                 if not self.observations[target].is_unreachable:
                     self.observations[target].gave_up(possible[0], detail)
+
+    def _with_lost_playbook(self, library: Playbooks) -> set[str]:
+        """Return the targets that were renamed or whose playbook is gone; in a new clone, all."""
+        folder, hosts = self._project.folder, self._project.hosts
+        statuses = fleet_status(folder, hosts, list_runs(folder))
+        if not meant_playbooks(library, statuses, ()):
+            return set(self.without_playbook)
+        names = {host.name for host in hosts}
+        former = {it.address for name, it in read_last_seen(folder).items() if name not in names}
+        return {
+            status.host.name
+            for status in statuses
+            if status.host.endpoint in former
+            or any(
+                name.endswith((".yml", ".yaml")) and library.load(name) is None
+                for name in status.history.read_ledger().attempts
+            )
+        }
 
     def _skip_those_not_set_up(self) -> None:
         """Skip the targets that have no playbook and have never answered."""

@@ -329,15 +329,18 @@ def test_a_target_whose_playbook_is_unknown_is_a_problem(site, server):
     configure(site, server, alert_after=1)
     site.playbook(health=[PLAYER])
     assert statuses(site, code=1) == {"a": "unknown", "b": "unknown"}  # a fresh checkout
+    site.run("check", "site.yml", "-t", "a")
+    site.run("exec", "-t", "b", "--", "true")
+    assert "it has no playbook" in site.run("watch", code=0)  # a spare
     site.run("check", "site.yml")
     assert statuses(site, code=0) == {"a": "ok", "b": "ok"}
     site.edit("preflight.yml", '"b"', '"renamed"')
     assert "renamed: unknown: its health is not watched" in site.run("watch", code=1)
     assert server.alerts()[1:] == [
-        [("recovery", "a", "unknown"), ("recovery", "b", "unknown")],
+        [("recovery", "a", "unknown"), ("unwatched", "b", "unknown")],
         [("alert", "renamed", "unknown")],
     ]
-    assert "can be checked again: a, b" in server.accepted[1][1]["text"]
+    assert "can be checked again: a" in server.accepted[1][1]["text"]
 
 
 def test_bad_edits_stop_the_heartbeat_but_not_the_watcher(site, server):
@@ -370,12 +373,15 @@ def test_each_destination_gets_text_and_no_address_is_shown(site, server):
     address = f"{server.url}/{token}"
     save = "cat >>received; test -e works || { echo cannot reach $0 >&2; exit 3; }"
     alerts = {
-        "hook": {"webhook": "secret:hook", "headers": {"Authorization": "secret:key"}},
+        "hook": {
+            "webhook": "{{ secret('hook') }}",
+            "headers": {"Authorization": "Bearer {{ secret('key') }}"},
+        },
         "chat": {"apprise": "secret:chat", "targets": ["hall-a"]},
         "pager": {"command": ["sh", "-c", save, "secret:hook"]},
         "other": {"webhook": f"{server.url}/other", "targets": ["hall-b"]},
     }
-    secrets = {"hook": f"{address}\n", "chat": f"json{address[4:]}/chat", "key": f"Bearer {token}"}
+    secrets = {"hook": f"{address}\n", "chat": f"json{address[4:]}/chat", "key": token}
     inventory = json.loads(site.read("preflight.yml"))["inventory"]
     watch = {"alert_after": 1, "alerts": alerts}
     make_project(site.folder, secrets, watch=watch, inventory=inventory)

@@ -11,6 +11,7 @@ from preflight.project.inventory.ansible_yaml import is_encrypted
 from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.nested import texts_in
+from preflight.project.untemplated import as_reference
 
 _TRANSPORTS = {
     **dict.fromkeys(("ssh", "smart", "paramiko", "paramiko_ssh"), "ssh"),
@@ -169,7 +170,7 @@ class AnsibleLogin:
         """Replace each ``{{ name }}`` with that variable. Raises ``LookupError``."""
         if is_encrypted(value):
             raise LookupError("it is encrypted with Ansible Vault")
-        text = str(value)
+        text = as_reference(str(value))
         if re.search(r"\{[{%]", _LOOKUP.sub("", text)) or next(budget, None) is None:
             raise LookupError("a template here can only name another variable of the inventory")
         own = {

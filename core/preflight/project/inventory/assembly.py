@@ -29,6 +29,7 @@ from preflight.project.parsing.source import Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.templating.scope import REFERENCE
+from preflight.project.untemplated import literal_templates
 from preflight.system.paths import resolve_path
 
 if TYPE_CHECKING:
@@ -113,6 +114,10 @@ class _Assembly:
                 groups = tree.expand(host.groups)
                 hosts[index] = host if groups is host.groups else replace(host, groups=groups)
         self._warnings += _ambiguous_names(entries, hosts, self._groups)
+        for entry in entries:
+            fields = msgspec.structs.asdict(entry.host).items()
+            written = {name: value for name, value in fields if value and name != "vars"}
+            self._warnings += map(entry.problem, literal_templates(written))
         ansible_sources = self._ansible.sources if self._ansible else []
         return Inventory(
             hosts=hosts,

@@ -11,6 +11,7 @@ from msgspec import UNSET, Meta, UnsetType
 
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import Duration, parse_duration
+from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
 
 Transport = Literal["local", "ssh", "winrm", "none"]
 KeyPolicy = Literal["accept-new", "strict", "insecure"]
@@ -230,7 +231,7 @@ def _resolve_route(
     hops: list[Jump | Host] = []
     for hop in routes.get(name, ()):
         if isinstance(hop, Jump):
-            hops.append(hop)
+            hops.append(msgspec.structs.replace(hop, **_credentials(hop)))
         elif hop.name not in direct:
             hops.append(Jump(address=hop.name, port=hop.port, username=hop.username))
         else:
@@ -255,4 +256,9 @@ def _direct_host(entry: HostEntry) -> Host:
     fields.update(
         address=entry.address or default_address, port=entry.port or 0, timeout=seconds, jump=None
     )
+    fields.update(_credentials(entry))
     return Host(**fields)
+
+
+def _credentials(login: HostEntry | Jump) -> dict[str, str]:
+    return {field: as_reference(getattr(login, field)) for field in CREDENTIAL_FIELDS}

@@ -21,10 +21,12 @@ from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.selection import Selection, is_pattern, matches_any
 from preflight.project.settings import ProjectSettings, SecretsConfig
+from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override
 from preflight.project.watch import WatchConfig, without_addresses
 
 _CONTROLLER = HOST_PREFIX + LOCALHOST.name
+_UNRENDERED_SECTIONS = ("facts", "plugins", "secrets", "settings", "watch")
 _LOCAL_NAMES = ("local", "localhost")
 
 
@@ -103,6 +105,8 @@ def read_project(folder: Path, source: Source) -> Project:
     selectors = {"all", *inventory.groups, *(host.name for host in inventory.hosts)}
     errors = watch.violations(selectors, secrets.entries or ())
     watch_problems = [source.problem(error.message, error.path, key=error.key) for error in errors]
+    sections = {name: as_dict(source.data).get(name) for name in _UNRENDERED_SECTIONS}
+    templates = [source.problem(item.message, item.path) for item in literal_templates(sections)]
     return Project(
         folder=folder,
         project=config.project,
@@ -120,7 +124,7 @@ def read_project(folder: Path, source: Source) -> Project:
         secrets=secrets,
         watch=watch,
         watch_problems=watch_problems,
-        warnings=[*inventory.warnings, *watch_problems],
+        warnings=[*inventory.warnings, *templates, *watch_problems],
         paths=inventory.paths,
         sources=inventory.sources,
     )
