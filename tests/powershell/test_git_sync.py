@@ -36,6 +36,7 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     async def sync(**inputs):
         inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest), **inputs}
         env = {f"SYNC_{name}": value for name, value in inputs.items()}
+        env |= {"GIT_ALLOW_PROTOCOL": "file", "GIT_LFS_SKIP_SMUDGE": "1"}
         await bench.converge("powershell", file=SYNC, check_file=SYNC, args=["sync"], env=env)
 
     source.mkdir()
@@ -65,3 +66,15 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     assert git(dest, "branch", "--show-current") == ""
     await sync(REPO=str(moved), REF=first[:8])
     assert git(dest, "rev-parse", "HEAD") == first
+
+    git(source, "-c", "protocol.file.allow=always", "submodule", "-q", "add", moved, "theme")
+    (source / ".gitattributes").write_text("a.txt filter=lfs\n")
+    commit(f"version https://git-lfs.github.com/spec/v1\noid sha256:{'0' * 64}\nsize 9\n")
+    warnings = []
+    bench.change_context(on_warning=warnings.append)
+    await sync(SUBMODULES="", LFS="")
+    assert ["set submodules: true" in warning for warning in warnings] == [True, False] * 2
+    assert "set lfs: true" in warnings[1]
+    await sync(SUBMODULES="true")
+    assert (dest / "theme/a.txt").read_text() == "two"
+    assert len(warnings) == 4

@@ -17,9 +17,6 @@ comment, its line is replaced.
 The task never writes a line that sshd rejects. It refuses bad options, damaged keys, certificates,
 RSA keys under 1024 bits, and two keys on one line.
 
-It warns about an expired key, a DSA key, a space in a key's `from="…"` list, and a home folder that
-others may write to.
-
 `exclusive` is refused if it would leave the account without a working key. Do not use `exclusive`
 in a loop over keys. Each item would remove the previous key, so the task refuses. List all keys
 under `key` instead.
@@ -259,7 +256,9 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
             await _write_in_home(state, content if changes else state.file.content or b"", ctx)
         elif changes:
             await Permissions().take_over(state.file, ctx)
-            await ctx.put_file(state.path, content)
+            script = Permissions().hand_over_script(state.file)
+            if await ctx.put_file_then(state.path, content, script, mode=None) is None and script:
+                await ctx.exec(script, short=True)
         return Applied(message=f"changed {state.path}")
 
 

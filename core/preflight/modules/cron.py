@@ -20,12 +20,9 @@ Each job is marked with the comment `# preflight: NAME`. If the same line exists
 job of that name, the task uses it instead of adding another. It also restores a job that
 someone has commented out.
 
-Write `job` as you would in a shell. cron treats `%` specially, but the task escapes it for you. If
-your command has two backslashes in a row, or a backslash before `%`, put it in a script. Versions
-of cron read these differently.
+Write `job` as you would in a shell. cron treats `%` specially, but the task escapes it for you.
 
-A range cannot span midnight, so write the night as `22-23,0-6`. If you limit both the day of the
-month and the day of the week, cron runs the job when either matches.
+A range cannot span midnight, so write the night as `22-23,0-6`.
 
 ## Variables
 
@@ -366,6 +363,11 @@ def _lint(task: TaskSpec) -> Iterator[str]:
     name = str(task.params.get("variable"))
     if re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
         yield f"cron does not expand ${name}, so the old value is lost: write the whole value"
+    elif name in ("PATH", "XAUTHORITY", "XDG_RUNTIME_DIR") and "$" in str(task.params.get("value")):
+        yield f"cron does not expand $ in the value of {name}: write the whole value"
+    if re.fullmatch(r"(\S+\s+){2}\d\S*\s+\S+\s+\w\S*", str(task.params.get("schedule"))):
+        fix = "test the weekday in job, or write two jobs if that is intended"
+        yield f"cron runs the job when either the day of the month or the weekday matches: {fix}"
     if re.match(r"root\s", str(task.params.get("job"))):
         yield "job begins with an account, which would run as a command: set it in 'user'"
 

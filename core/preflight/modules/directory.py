@@ -11,7 +11,10 @@
 
 Missing parent folders are created. They normally belong to the account that runs the task, like
 `/srv/media` in the example. They get the task's `owner` and `group` only inside a folder that
-already belongs to that owner, such as a home folder.
+already belongs to that owner.
+
+What root creates in an account's home belongs to that account, unless you set `owner`, `group` or a
+private `mode`, or the folder above is root's.
 """
 
 from __future__ import annotations
@@ -156,6 +159,11 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         footprint = state.footprint_of_creation
         return Diff(changes=changes, message=message, reusable=True, footprint=footprint)
 
+    def warnings(
+        self, params: DirectoryParams, state: PathState, diff: Diff, _ctx: TaskContext
+    ) -> Sequence[str]:
+        return params.permissions.heir_warnings(params.path, state.heir) if diff.changes else []
+
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
@@ -167,6 +175,7 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             verb = "change" if state.exists else "create"
             script = permissions.parents_script(path) if state.missing_parents else ""
             mkdir, rest = f"mkdir -p -- {quote_path(path)}", permissions.apply_script(path)
+            rest = permissions.hand_over_script(state) + rest
             script += f"{mkdir} || exit 1\n{rest}" if rest else mkdir
         error = f"cannot {verb} {path}"
         after = await self.run_change(

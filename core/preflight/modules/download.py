@@ -42,8 +42,7 @@ Redirects are followed [much as by
 `curl -L`](../../internals/mechanics.md#the-requests-of-download). If a redirect leads to another
 host, port or scheme, your headers and credentials are never sent there.
 
-Without a `checksum`, a redirect from HTTPS to HTTP is refused. You also get a warning if you expect
-a file such as `film.mp4`, but the server sends a web page.
+Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
 If the server compresses the file with gzip, the task unpacks it. The disk then needs room for both
 the packed and the unpacked file, and a POSIX target needs the program `gzip`. Other compressions
@@ -213,7 +212,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     def warnings(
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Sequence[str]:
-        return params.permissions.owner_warnings(params.dest, state, ctx) if diff.steps else []
+        return params.permissions.write_warnings(params.dest, state, ctx) if diff.steps else []
 
     def redact(
         self, params: DownloadParams, state: PathState, changes: list[Change], _ctx: TaskContext
@@ -245,7 +244,13 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
                 # mask first: a truncated secret would no longer match
                 url = display_url(ctx.mask(params.url))
                 raise ModuleError(f"cannot download {url}: {cause.message}", cause.reason) from exc
-        if script := permissions.apply_script(path):
+        script = permissions.apply_script(path)
+        hand_over = permissions.hand_over_script(state)
+        if hand_over and not script:
+            after = await inspect_path(path, ctx, sha256=params.sha256, guard=hand_over)
+            return Applied(state=after, message=f"downloaded {path}")
+        if script:
+            script = hand_over + script
             expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")
         return Applied(message=f"downloaded {path}" if diff.steps else "")
 

@@ -16,13 +16,11 @@ them, an existing file keeps its content, and a missing one is created empty.
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
 or 0755 if its source is executable. Set a `mode` if the source is private or
-[holds a secret](../secrets.md#files-with-a-secret-in-them). If you forget, and others could read
-the copy, you get a warning.
+[holds a secret](../secrets.md#files-with-a-secret-in-them).
 
 As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
 
-Only root can replace another account's file and keep its owner. Without root, the account that runs
-the task becomes the file's new owner, and you get a warning.
+A new file [in a home](directory.md#parents) belongs to that home's account.
 
 ## Validating new content
 
@@ -258,9 +256,9 @@ class FileModule(StateModule[DesiredFile, PathState]):
     ) -> Sequence[str]:
         if not diff.steps:
             return []
-        lost_owner = file.permissions.owner_warnings(file.path, state, ctx)
+        general = file.permissions.write_warnings(file.path, state, ctx)
         full_disk = self._check_space(file, state, ctx)
-        return [*lost_owner, *full_disk, *self._content_warnings(file, state, ctx)]
+        return [*general, *full_disk, *self._content_warnings(file, state, ctx)]
 
     def _check_space(self, file: DesiredFile, state: PathState, ctx: TaskContext) -> list[str]:
         """Raise if the disk is too full, or return a warning if an earlier task may make room."""
@@ -377,12 +375,13 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             after = await self.run_change(script, file, ctx, error=f"cannot remove {path}")
             return Applied(state=after, message=f"removed {path}")
         message = f"{'created' if state.kind == 'missing' else 'changed'} {path}"
+        hand_over = permissions.hand_over_script(state)
         if diff.steps.get("write"):
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
             await expect_valid(file.params.validate, state.real_path, content, ctx, permissions)
             await permissions.take_over(state, ctx)
-            if not (permissions or has_leftover(state)):  # only the content needs verifying
+            if not (permissions or hand_over or has_leftover(state)):  # verify only the content
                 verify = digest_script(path)
                 result, sent = await put_content(path, content, None, ctx, then=verify, old=state)
                 message = with_sent(message, sent)
@@ -391,16 +390,18 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
                 after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
                 return Applied(state=after, message=message)
             if permissions.owner is None and permissions.group is None:
-                verify = self.inspect_script(file, ctx)
+                verify = hand_over + self.inspect_script(file, ctx)
                 result, sent = await put_content(
                     path, content, permissions.mode, ctx, then=verify, old=state
                 )
+                if hand_over and result is None:
+                    result = await ctx.exec(verify, short=True)
                 return _applied(file, result and self.parse(file, result), with_sent(message, sent))
             mode = permissions.mode_before_chown(state)
             _, sent = await put_content(path, content, mode, ctx, old=state)
             message = with_sent(message, sent)
         script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"
-        after = await self.run_change(script, file, ctx, error=error, short=True)
+        after = await self.run_change(hand_over + script, file, ctx, error=error, short=True)
         return _applied(file, after, message)
 
 

@@ -21,7 +21,7 @@ The module uses firewalld if that is running, and otherwise ufw.
 
 ### ufw
 
-The module does not enable ufw or set its default policy. It warns while ufw is inactive.
+The module does not enable ufw or set its default policy.
 
 A rule has the comment `preflight: NAME`, and replaces any hand-made rule for the same traffic. Only
 the saved rules are compared, so a direct change with `iptables` goes unnoticed.

@@ -11,8 +11,7 @@ The name applies at once, and is saved in `/etc/hostname`. If the new name is mi
 `/etc/hosts`, the task adds or updates the line for `127.0.1.1`. Aliases on that line are kept.
 
 Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. The
-task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`. This does not help if
-you have set `preserve_hostname` or `fqdn` in cloud-init's own `user-data`.
+task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
 
 ## On Windows
 
@@ -49,12 +48,18 @@ _HostName = Annotated[
     ),
 ]
 _CLOUD_INIT = "/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg"
+_USER_DATA = "/var/lib/cloud/instance/user-data.txt"
 _INSPECT = r"""
 need awk
 [ "$(uname -s)" = Linux ] || { echo "only Linux and Windows are supported" >&2; exit 1; }
 echo "running=$(uname -n)"
 [ ! -d "${cloud_init%/*}" ] ||
   echo "cloud_init=$(sed -n 's/^fqdn: "\(.*\)"$/\1/p' "$cloud_init" 2>/dev/null)"
+[ -e /etc/cloud/cloud-init.disabled ] || [ ! -r "$user_data" ] || awk -v name="$name" '
+  { gsub(/["\047\r]/, "") }
+  /^preserve_hostname:/ && tolower($2) ~ /^(false|no)$/ { print "override=preserve_hostname" }
+  /^fqdn:/ && index($2 ".", name ".") != 1 { print "override=fqdn" }
+' "$user_data"
 [ ! -e /etc/hostname ] || awk 'NF && !/^#/ { print "saved=" $1; exit }' /etc/hostname || exit 1
 [ ! -e /etc/hosts ] || awk -v name="$name" '
   $1 == "127.0.1.1" && !seen++ { print "hosts_line=" $0; next }
@@ -103,6 +108,7 @@ class HostNames(msgspec.Struct, frozen=True, kw_only=True):
     hosts_line: str = ""  # the first line for 127.0.1.1
     other_address: str = ""  # set if another line lists the requested name
     cloud_init: str | None = None  # the name that cloud-init was told to keep, if it is installed
+    override: str = ""  # a key of its user-data that takes precedence over that
 
 
 class HostnameModule(PosixModule[HostnameParams, HostNames]):
@@ -119,7 +125,9 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         return [path_resource("/etc/hostname"), path_resource("/etc/hosts")]
 
     def inspect_script(self, params: HostnameParams, _ctx: TaskContext) -> str:
-        return NEED + assign(name=params.name, cloud_init=_CLOUD_INIT) + _INSPECT
+        return (
+            NEED + assign(name=params.name, cloud_init=_CLOUD_INIT, user_data=_USER_DATA) + _INSPECT
+        )
 
     def parse(self, _params: HostnameParams, result: ExecResult) -> HostNames:
         expect(result, "cannot inspect the host name")
@@ -133,6 +141,14 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         if names.cloud_init is not None:
             changes += changed(_CLOUD_INIT, names.cloud_init or None, params.name)
         return Diff(changes=changes)
+
+    def warnings(
+        self, _params: HostnameParams, names: HostNames, diff: Diff, _ctx: TaskContext
+    ) -> list[str]:
+        if not (diff.changes and names.override):
+            return []
+        fix = f"remove {names.override} from its user-data"
+        return [f"cloud-init may restore the old name at the next boot: {fix}"]
 
     async def change(
         self, params: HostnameParams, names: HostNames, _diff: Diff, ctx: TaskContext

@@ -217,6 +217,7 @@ class PowershellModule(CommandModule):
         )
         result = await self.run(script, params, ctx, mark=mark)
         _expect_success(result, params, "check_script")
+        self.relay_warnings(result, ctx)
         result_json = ""
         for line in result.text.splitlines():
             if line.startswith(mark):

@@ -9,8 +9,7 @@ r"""Restarts the target, and waits until it is back.
 ```
 
 By default, the task restarts the target only if its system asks for a restart, as after an update.
-To restart after a change of your own, write `condition: always`, as above. `on_change` without a
-`condition` causes a warning.
+To restart after a change of your own, write `condition: always`, as above.
 
 The task never restarts the controller. In a [bundle](../../guides/bundles.md#restarts), it asks you
 to restart.

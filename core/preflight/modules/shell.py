@@ -122,6 +122,7 @@ _SHELL = re.compile(r"(.*/)?(ba|da|a|k|z)?sh")
 _INTERPRETER = re.compile(
     r"(?i)(.*[/\\])?(\w*sh|busybox|env|envsubst|cmd|powershell|wsl|su|watch|tr|expr|test)(\.exe)?"
 )
+_WARNING = re.compile(rb"^preflight-warning: ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
 _OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
@@ -198,9 +199,15 @@ class CommandModule:
         expect(result, f"cannot tell whether {path} exists")
         return result.stdout.endswith(b"exists\n")
 
+    def relay_warnings(self, result: ExecResult, ctx: TaskContext) -> None:
+        """Report the warnings that the script of a built-in action has printed."""
+        for text in (*_WARNING.findall(result.stdout), *_WARNING.findall(result.stderr)):
+            ctx.warn(text.decode(errors="replace"))
+
     def record(self, result: ExecResult, ctx: TaskContext) -> None:
         """Pass on the result of the user's command, and warn if its children were killed."""
         ctx.on_command(result)
+        self.relay_warnings(result, ctx)
         if result.killed_children and result.exit_code == 0:
             ctx.warn(KILLED_CHILDREN)
 
@@ -222,6 +229,7 @@ class ShellModule(CommandModule):
                     problem += "; it must exit with 0 or 1: "
                     problem += "use [sh, -c, '… || exit 1'] for other codes"
                 raise ModuleError(f"unless: {problem}")
+            self.relay_warnings(result, ctx)
             needs_change = result.exit_code == 1
             message = (
                 would_run if needs_change else f"{_display_command(probe)} finds nothing to do"

@@ -5,8 +5,7 @@
   symlink: {path: /opt/player/current, to: releases/2.4}
 ```
 
-On POSIX, the link is switched atomically. If its destination is missing, you get a warning, unless
-you set `force`.
+On POSIX, the link is switched atomically. `force` allows a missing destination without a warning.
 
 ## On Windows
 
@@ -188,6 +187,9 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
 {permissions.parents_script(params.path) if state.link.missing_parents else ""}
 link={path} {assign(owner=permissions.owner, group=permissions.group)}
 mkdir -p "${{link%/*}}/" && replace_link {quote(params.to or "")} {path}"""
+            if not state.link.exists:
+                name = posixpath.basename(params.path)
+                script += f" || exit\n{permissions.hand_over_script(state.link, name)}"
         error = f"cannot change {params.path}"
         after = await self.run_change(script, params, ctx, error=error, short=True)
         if after and after.is_dangling and not params.force:

@@ -16,8 +16,7 @@ Neither param ever appears in a script or on a command line of the target.
 
 ## On Linux
 
-A missing home under `/home` is created again, except for a system account. The task warns if
-`shell` is not installed, or if `password_hash` is not a hash.
+A missing home under `/home` is created again, except for a system account.
 
 The target may need `perl` to compare a `password`. If the target cannot compare passwords, every
 apply sets the password, with a warning.

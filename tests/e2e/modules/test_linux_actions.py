@@ -538,3 +538,49 @@ def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
     for _ in range(2):
         kiosk.preflight("apply", 1)
         assert read_files(dest) == {"page": "local"}
+
+
+def test_git_sync_follows_submodules(kiosk):
+    repo, theme, font, dest = (kiosk.folder / name for name in ("repo", "theme", "font", "show"))
+    (kiosk.etc / "gitconfig").write_text('[protocol "file"]\nallow = always\n')
+    add = ("-c", "protocol.file.allow=always", "submodule", "-q", "add")
+    for folder in (repo, theme, font):
+        commit_files(folder, page=folder.name)
+    git(theme, *add, "../font")
+    git(theme, "commit", "-qm", "add")
+    git(repo, *add, "../theme", "a theme")
+    git(repo, "commit", "-qm", "add")
+    inputs = {"repo": repo, "dest": dest}
+    kiosk.converge("linux-git-sync", {**inputs, "submodules": False})
+    assert not read_files(dest / "a theme")
+    kiosk.converge("linux-git-sync", inputs)
+    assert read_files(dest / "a theme/font") == {"page": "font"}
+    commit_files(theme, page="2")
+    git(repo / "a theme", "pull", "-q")
+    git(repo, "commit", "-qam", "update")
+    kiosk.preflight("apply", 0)
+    assert read_files(dest / "a theme") == {"page": "2"}
+    assert not (dest / "a theme/font").exists()
+    git(repo, "mv", "a theme", "moved")
+    git(repo, "commit", "-qm", "move")
+    (dest / "a theme/page").write_text("local")
+    kiosk.write("linux-git-sync", {**inputs, "reset": False})
+    kiosk.preflight("apply", 1)
+    assert read_files(dest / "a theme") == {"page": "local"}
+    kiosk.converge("linux-git-sync", inputs)
+    assert read_files(dest / "moved") == {"page": "2"}
+    assert not (dest / "a theme").exists()
+
+
+def test_git_sync_warns_about_lfs_placeholders_and_a_home(kiosk):
+    repo, home = kiosk.folder / "repo", kiosk.folder / "home/kiosk"
+    home.mkdir(parents=True)
+    os.chown(home, 4321, 4321)
+    pointer = f"version https://git-lfs.github.com/spec/v1\noid sha256:{'0' * 64}\nsize 9\n"
+    commit_files(repo, film=pointer, **{".gitattributes": "film filter=lfs\n"})
+    (kiosk.etc / "gitconfig").write_text("")
+    kiosk.program("git-lfs", "exit 1")
+    kiosk.write("linux-git-sync", {"repo": repo, "dest": home / ".local/show"})
+    assert "belongs to root" in kiosk.preflight("apply", 0)
+    assert "install the package git-lfs" in kiosk.preflight("check", 0, "--exit-code")
+    assert (home / ".local").stat().st_uid == 4321

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 import shlex
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
+from preflight.modules.support.homes import FIND_HEIR
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import assign, error_summary, fields, padded
 from preflight.redaction import is_private_mode
@@ -34,6 +36,8 @@ PROTECTED = "resolves to a protected directory, which is never removed"
 
 NO_NAME = 4
 """The exit code of a script that cannot find a user or group; stderr names it."""
+
+_VOLATILE = ("/run/", "/var/run/", "/var/lock/", "/dev/shm/")
 
 _HIDDEN = 5  # the exit code of a script that cannot tell whether its path exists
 
@@ -141,13 +145,20 @@ if [ "$hash" != "$expected" ]; then
     { read -r _; read -r _ all _ free _ && [ "$all" -gt 0 ] && echo "$free"; } 2>/dev/null)"
 fi
 """
-# This comes last because it changes the working directory.
-_REAL_PATH = r"""
+# This comes last because it changes the working directory. Two slashes follow the last folder that
+# exists.
+_REAL_PATH = (
+    FIND_HEIR
+    + r"""
 path=$p; follow; dir=$path
 while [ -n "$dir" ] && [ "$dir" != . ] && [ ! -d "$dir" ]; do dir=${dir%/*}; done
-if cd -P "$dir/" 2>/dev/null; then path=$PWD/${path#"$dir"}; fi
+if cd -P "$dir/" 2>/dev/null; then
+  path=$PWD/${path#"$dir"}
+  [ $kind != missing ] || { find_heir; add "heir=$heir"; }
+fi
 printf "%s\000%s" "$report" "$path"
 """
+)
 
 
 class PathState(msgspec.Struct, frozen=True, kw_only=True):
@@ -172,6 +183,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     staging_folders: tuple[str, ...] = ()  # the names of unfinished transfers in its real folder
     free_bytes: int | None = None  # on its disk; only if asked for, and the content differs
     missing_parents: bool = False
+    heir: str = ""  # of a missing path; see the module homes
     dangling_link: str = ""  # the path or an ancestor
     non_directory: str = ""  # an ancestor
     unwritable_parent: str = ""
@@ -278,6 +290,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         staging_folders=tuple(values.get("staging_folders", "").split("/")),
         free_bytes=int(free_kib) * 1024 if free_kib.isdigit() else None,
         missing_parents="missing_parents" in values,
+        heir=values.get("heir", ""),
         dangling_link=ancestor("dangling_link"),
         non_directory=ancestor("non_directory"),
         unwritable_parent=ancestor("unwritable_parent") if check_access else "",
@@ -321,6 +334,17 @@ def expect_writable(path: str, state: PathState) -> None:
     if state.unwritable_parent:
         cause = "Read-only file system, or chattr +i" if state.read_only else "Permission denied"
         raise TargetError(f"can't write {path!r}: {state.unwritable_parent}: {cause}")
+
+
+def link_warnings(path: str, real_path: str) -> list[str]:
+    """Warn about a write to a path that looks permanent, but is a link into memory."""
+    real_path = posixpath.normpath(re.sub("/+", "/", real_path))
+    looks_permanent = path.startswith("/") and not f"{path}/".startswith(_VOLATILE)
+    is_disk = real_path.startswith(("/run/media/", "/run/mount/"))
+    if is_disk or not (looks_permanent and real_path.startswith(_VOLATILE)):
+        return []
+    problem = f"{path} leads through a link to {real_path}, which is lost at the next boot"
+    return [f"{problem}: configure the program that writes it, or remove the link first"]
 
 
 def too_large_error(path: str) -> ModuleError:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import posixpath
 import shlex
+import stat
 
 import msgspec
 
 from preflight.errors import TargetError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.inspection import NO_NAME, PathState
+from preflight.modules.support.homes import HAND_OVER
+from preflight.modules.support.inspection import NO_NAME, PathState, link_warnings
 from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
 from preflight.modules.support.script_output import assign, expect
 from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
@@ -127,7 +130,46 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if script := self.parents_script(path):
             expect(await ctx.exec(script, short=True), f"cannot create the parents of {path}")
 
-    def owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
+    @property
+    def allows_heir(self) -> bool:
+        """Whether a new entry may go to its heir. A private one may be root's secret."""
+        mode = stat.S_IROTH if self.mode is None else self.mode
+        is_plain = mode & (stat.S_IROTH | stat.S_ISUID) == stat.S_IROTH
+        return is_plain and self.owner is None and self.group is None
+
+    def hand_over_script(self, state: PathState, name: str = "") -> str:
+        """Return the script that gives a new path and its new parents to their heir, if any.
+
+        ``name`` replaces the last part of the inspected path.
+        """
+        if not state.heir:
+            return ""
+        folder, _, rest = state.real_path.partition("//")
+        if ".." in rest.split("/"):  # which may lead out of the home
+            return ""
+        path, leaf = posixpath.split(posixpath.normpath(state.real_path))
+        if self.allows_heir:
+            path += f"/{name or leaf}"
+        # With an owner, parents_script may have given the parents another group.
+        heir = state.heir.partition(":")[0] if self.owner else state.heir
+        return f"{HAND_OVER}\nhand_over {shlex.join([heir, folder, path])}\n"
+
+    def heir_warnings(self, path: str, heir: str) -> list[str]:
+        """Warn if only its mode keeps something new from the owner of the home."""
+        if not heir or self.allows_heir or self.owner or self.group:
+            return []
+        problem = f"{path} is in an account's home, but its mode reserves it for root"
+        return [f"{problem}: set owner to that account, or to root if that is intended"]
+
+    def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
+        """Return the warnings for a file that is about to be written."""
+        return [
+            *self._owner_warnings(path, state, ctx),
+            *self.heir_warnings(path, state.heir),
+            *link_warnings(path, state.real_path),
+        ]
+
+    def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
         """Return the warning of a dry run that :meth:`take_over` would give in an apply."""
         if not (ctx.dry_run and state.is_foreign and self.owner is None):
             return []

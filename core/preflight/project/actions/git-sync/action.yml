@@ -14,8 +14,8 @@ inputs:
   reset: {type: bool, default: true, description: "discard changes to tracked files"}
   clean: {type: bool, default: false, description: "remove untracked files"}
   clean_ignored: {type: bool, default: false, description: "with clean, also remove ignored files"}
-  submodules: {type: bool, default: false, description: also fetch submodules}
-  lfs: {type: bool, default: false, description: "also fetch Git LFS files"}
+  submodules: {type: bool, description: "also fetch submodules; if unset, missing ones cause a warning"}
+  lfs: {type: bool, description: "the same for Git LFS files"}
   depth: {type: int, default: 0, description: "the number of commits to fetch; 0 for all"}
   git_path: {type: string, default: git, description: "the Git executable"}
   create_parent: {type: bool, default: true, description: "create the parent directory of dest"}
@@ -43,8 +43,8 @@ tasks:
         SYNC_RESET: "{{ reset }}"
         SYNC_CLEAN: "{{ clean }}"
         SYNC_IGNORED: "{{ clean_ignored }}"
-        SYNC_SUBMODULES: "{{ submodules }}"
-        SYNC_LFS: "{{ lfs }}"
+        SYNC_SUBMODULES: "{{ submodules | default('') }}"
+        SYNC_LFS: "{{ lfs | default('') }}"
         SYNC_DEPTH: "{{ depth }}"
         SYNC_GIT: "{{ git_path }}"
         SYNC_PARENT: "{{ create_parent }}"

@@ -67,6 +67,48 @@ function Get-LocalBranch([string]$Name) {
     ''
 }
 
+# Return whether a submodule is empty or at another commit, except those that Git is told to skip.
+function Test-StaleSubmodule([string]$Folder) {
+    $file = "$Folder/.gitmodules"
+    if (-not (Test-Path -LiteralPath $file)) {
+        return $false
+    }
+    foreach ($key in (& $env:SYNC_GIT config --file $file --name-only --get-regexp '^submodule\..*\.path$')) {
+        $path = & $env:SYNC_GIT config --file $file $key
+        $update = & $env:SYNC_GIT config --file $file ($key -replace 'path$', 'update')
+        if (-not $path -or $update -eq 'none' -or "$(& $env:SYNC_GIT -C $Folder ls-files --stage $path)" -notmatch '^160000') {
+            continue
+        }
+        if ((& $env:SYNC_GIT -C $Folder submodule status $path) -match '^[-+]' -or (Test-StaleSubmodule "$Folder/$path")) {
+            return $true
+        }
+    }
+    $false
+}
+
+# Return whether a Git LFS file is only a placeholder.
+function Test-LfsPointer {
+    foreach ($name in ("$(Invoke-Git ls-files -z ':(attr:filter=lfs)')" -split "`0")) {
+        if (-not [IO.File]::Exists("$dest/$name") -or ([IO.FileInfo]"$dest/$name").Length -gt 1024) {
+            continue
+        }
+        if ([IO.File]::ReadAllText("$dest/$name").StartsWith('version https://git-lfs')) {
+            return $true
+        }
+    }
+    $false
+}
+
+# Warn about what the checkout lacks, unless the task says whether it wants that.
+function Write-Omission {
+    if (-not $env:SYNC_SUBMODULES -and (Test-StaleSubmodule $dest)) {
+        Write-Host "preflight-warning: $dest has empty or outdated submodules: set submodules: true, or false if that is intended"
+    }
+    if (-not $env:SYNC_LFS -and (Test-LfsPointer)) {
+        Write-Host "preflight-warning: $dest has placeholders instead of its Git LFS files: set lfs: true, or false if that is intended"
+    }
+}
+
 function Test-Change {
     if (-not (Test-Path -LiteralPath "$dest/.git")) {
         return $true
@@ -87,6 +129,12 @@ function Test-Change {
         $desired = Find-Commit "refs/remotes/$remote/$ref" "refs/tags/$ref" "$ref"
     }
     if (-not $head -or $head -ne $desired) {
+        return $true
+    }
+    if ($env:SYNC_SUBMODULES -eq 'true' -and (Test-StaleSubmodule $dest)) {
+        return $true
+    }
+    if ($env:SYNC_LFS -eq 'true' -and (Test-LfsPointer) -and -not ((Invoke-Git lfs env) -match '^Fetch(In|Ex)clude=')) {
         return $true
     }
     # Without a ref, any branch is accepted unless local_branch or detach asks for more.
@@ -154,7 +202,7 @@ function Sync-Repository {
     }
     if ($env:SYNC_SUBMODULES -eq 'true') {
         Invoke-Git submodule sync --recursive
-        Invoke-Git submodule update --init --recursive
+        Invoke-Git submodule update --init --recursive @force
     }
     if ($env:SYNC_LFS -eq 'true') {
         Invoke-Git lfs install --local
@@ -208,9 +256,14 @@ try {
             & $env:SYNC_GIT config --global --add safe.directory $safe
         }
         Sync-Repository
+        Write-Omission
     }
     else {
-        Test-Change
+        $needsChange = Test-Change
+        if (-not $needsChange) {
+            Write-Omission
+        }
+        $needsChange
     }
     $global:LASTEXITCODE = 0
 }

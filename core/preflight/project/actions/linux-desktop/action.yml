@@ -165,4 +165,5 @@ tasks:
     when: found.stdout in ['sway', 'labwc']
     file_line:
       path: "{{ '/etc/sway/config.d/preflight.conf' if found.stdout == 'sway' else '/etc/xdg/labwc/autostart' }}"
+      create: true
       line: "{{ 'exec sh /etc/preflight/session.sh' if found.stdout == 'sway' else 'sh /etc/preflight/session.sh &' }}"

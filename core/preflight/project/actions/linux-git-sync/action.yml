@@ -7,6 +7,7 @@ inputs:
   ref: {type: string, default: "", description: "a branch, tag or commit; defaults to the repository's default branch"}
   reset: {type: bool, default: true, description: discard local changes to tracked files}
   clean: {type: bool, default: false, description: "remove untracked files, except those in .gitignore"}
+  submodules: {type: bool, default: true, description: also fetch submodules}
 
 tasks:
   - name: Sync {{ dest }}
@@ -20,21 +21,27 @@ tasks:
         SYNC_REF: "{{ ref }}"
         SYNC_RESET: "{{ reset }}"
         SYNC_CLEAN: "{{ clean }}"
+        SYNC_SUBMODULES: "{{ submodules }}"
       # The same script checks and applies; its argument selects which.
       unless:
         - sh
         - -c
         - &script |
           cd -- / || exit 2
-          git_dir=$SYNC_DEST/.git
 
           fail() { echo "$1" >&2; exit 2; }
+          warn() { printf 'preflight-warning: %s\n' "$1" >&2; }
           flush() { sync -f -- "$SYNC_DEST" 2>/dev/null || sync; }
           # The ceiling stops Git from using an enclosing repository when this one is damaged.
           repo() (
             cd -P -- "$SYNC_DEST" &&
-              GIT_CEILING_DIRECTORIES=${PWD%/*}/ exec git -c core.fsync=all "$@" 9<&-
+              GIT_CEILING_DIRECTORIES=${PWD%/*}/ exec git -c core.fsync=all -c fetch.recurseSubmodules=no "$@" 9<&-
           )
+          # Git LFS needs a remote. It is not stored, because the URL may hold a token.
+          with_origin() {
+            case $SYNC_REPO in /*) origin=file://$SYNC_REPO ;; *) origin=$SYNC_REPO ;; esac
+            repo -c "remote.origin.url=$origin" "$@"
+          }
           head_commit() { repo rev-parse --verify --quiet 'HEAD^{commit}' 2>/dev/null; }
 
           # Set $wanted to the commit that the branch, tag or commit ID refers to.
@@ -63,7 +70,7 @@ tasks:
           check() {
             [ -e "$git_dir" ] || differs "would be cloned"
             [ ! -e "$journal" ] || differs "an interrupted sync would be completed"
-            changed=$(repo status --porcelain --untracked-files=no) || differs "the repository is damaged"
+            changed=$(repo status --porcelain --untracked-files=no --ignore-submodules) || differs "the repository is damaged"
             head=$(head_commit)
             [ "$SYNC_RESET" != false ] || changed=
             find_untracked
@@ -115,7 +122,7 @@ tasks:
               return
             fi
             journal_paths | (cd -- "$SYNC_DEST" && xargs -0 rm -f -- 2>/dev/null)
-            journal_paths | repo checkout-index --quiet --force -z --stdin
+            journal_paths | with_origin checkout-index --quiet --force -z --stdin
             [ -z "$(journal_paths | tr '\0' '\n' | grep -xF -e "$(repo ls-files -z --modified | tr '\0' '\n')")" ] ||
               fail "cannot restore the files in $SYNC_DEST: check the free space and permissions"
             repo update-ref --no-deref HEAD "$commit" || exit 2
@@ -138,10 +145,26 @@ tasks:
             fi
           }
 
+          # In a home, new parents go to its account. The checkout cannot, or Git would refuse it to root.
+          create_dest() (
+            dir=$SYNC_DEST
+            while [ ! -d "$dir" ]; do dir=$(dirname -- "$dir"); done
+            mkdir -p -- "$SYNC_DEST" && cd -P -- "$dir" || exit
+            [ ! -O . ] && [ "$(id -u)" = 0 ] || exit 0
+            heir=$(stat -c %u:%g .) top=$PWD
+            home=$(getent passwd "${heir%:*}" | cut -d: -f6)
+            case $top/ in */home/?* | "${home:-/home}"/*) ;; *) exit 0 ;; esac
+            warn "$SYNC_DEST is in an account's home, but belongs to root: if the account must write to it, clone it with become: {user: NAME}"
+            cd / && cd -P -- "$SYNC_DEST" || exit
+            while cd -P ..; do
+              case $PWD in "$top"/*) chown "$heir" . ;; *) break ;; esac
+            done
+          )
+
           # Fail before any file was touched: there is nothing to replay.
           abort() { rm -f -- "$journal"; exit 2; }
           apply() {
-            mkdir -p -- "$SYNC_DEST" || exit 2
+            [ -d "$SYNC_DEST" ] || create_dest || exit 2
             if command -v flock >/dev/null; then exec 9<"$SYNC_DEST" && flock 9; fi
             prepare
             head=$(head_commit)
@@ -154,23 +177,108 @@ tasks:
               repo update-index -q --refresh >/dev/null
               repo read-tree --dry-run -m -u "$base" "$wanted" || abort
             fi
-            repo diff-tree -r -z --name-only "$base" "$wanted" | write_journal "$wanted" || exit 2
-            repo checkout --quiet $force --detach "$wanted" || exit 2
+            drop_submodules "$wanted" || abort
+            repo diff-tree -r --ignore-submodules -z --name-only "$base" "$wanted" | write_journal "$wanted" || exit 2
+            with_origin checkout --quiet $force --detach "$wanted" || exit 2
             find_untracked
             note=$note${untracked:+; deleted $untracked}
             [ "$SYNC_CLEAN" = false ] || repo clean --quiet -fd || exit 2
             flush && rm -- "$journal" && flush || exit 2
           }
 
+          # Print the commit and the path of each submodule in commit $1.
+          submodules_of() {
+            [ "$SYNC_SUBMODULES" != false ] && repo cat-file -e "$1:.gitmodules" 2>/dev/null || return 0
+            repo ls-tree -r -z "$1" | tr '\n\0' '?\n' | sed -n 's/^160000 commit //p'
+          }
+          setting() { repo config --blob "$wanted:.gitmodules" "$@"; }
+          # Set $url for the submodule at $path. Fails if the repository does not want it fetched.
+          find_url() {
+            key=$(setting --name-only --get-regexp '^submodule\..*\.path$' | while read -r key; do
+              [ "$(setting "$key")" != "$path" ] || { printf %s "${key%.path}"; break; }
+            done)
+            [ -n "$key" ] && [ "$(setting "$key.update")" != none ] && url=$(setting "$key.url") || return
+            case $url in ./* | ../*) ;; *) return 0 ;; esac
+            base=${SYNC_REPO%/}/
+            while :; do
+              case $url in
+                ../*) base=${base%/}; base=${base%"${base##*[/:]}"} ;;
+                ./*) ;;
+                *) url=$base$url; return ;;
+              esac
+              url=${url#*/}
+            done
+          }
+          is_real_folder() { [ "$(cd -P -- "$SYNC_DEST/$path" 2>/dev/null && pwd)" = "$(cd -P -- "$SYNC_DEST" && pwd)/$path" ]; }
+
+          # Each submodule is a checkout of its own, so it gets the same journal and repairs.
+          visit_submodules() {
+            submodules_of "$wanted" | while read -r commit path; do
+              find_url || continue
+              folder=$SYNC_DEST/$path
+              if [ -e "$folder" ] && { ! is_real_folder || { [ ! -e "$folder/.git" ] && [ -n "$(ls -A -- "$folder")" ]; }; }; then
+                warn "the submodule $folder is not fetched, because other files are there: remove them, or set submodules: false"
+                continue
+              fi
+              # As in "git submodule", a URL that a repository names may not use every protocol.
+              (export GIT_PROTOCOL_FROM_USER=0; SYNC_REPO=$url SYNC_DEST=$folder wanted=$commit; visit "$1") </dev/null
+              case $? in
+                0) ;;
+                1) exit 1 ;;
+                *) fail "cannot sync the submodule $folder: check its URL, access and local changes, or set submodules: false" ;;
+              esac
+            done
+          }
+
+          # Remove the tracked files of the submodules that commit $1 lacks, which Git would leave behind.
+          # Their Git data is kept: it may hold local commits.
+          drop_submodules() {
+            submodules_of HEAD | while read -r _ path; do
+              ! submodules_of "$1" | cut -f2- | grep -qxF -- "$path" || continue
+              is_real_folder && [ -e "$SYNC_DEST/$path/.git" ] || continue
+              (
+                SYNC_DEST=$SYNC_DEST/$path
+                empty=$(repo hash-object -t tree /dev/null)
+                drop_submodules "$empty" || exit
+                if [ -n "$force" ]; then repo read-tree --reset -u "$empty"
+                else repo update-index -q --refresh >/dev/null; repo read-tree -m -u HEAD "$empty"
+                fi && mv -- "$SYNC_DEST/.git" "$(mktemp -d -- "$git_dir/removed.XXXXXX")"
+              ) || exit 2
+            done
+          }
+
+          has_lfs_pointers() {
+            repo ls-files -z -- ':(attr:filter=lfs)' | (cd -- "$SYNC_DEST" && xargs -0 sh -c '
+              for file; do head -c 40 "./$file" 2>/dev/null; echo; done' sh) | grep -a '^version https://git-lfs' >/dev/null
+          }
+          visit_lfs() {
+            has_lfs_pointers || return 0
+            if ! git lfs version >/dev/null 2>&1; then
+              warn "$SYNC_DEST has placeholders instead of its Git LFS files: install the package git-lfs first"
+            elif [ -z "$GIT_LFS_SKIP_SMUDGE" ] && ! repo lfs env | grep -E '^Fetch(In|Ex)clude=' >/dev/null; then
+              [ "$1" = apply ] || differs "its Git LFS files would be fetched"
+              repo lfs install --local --skip-repo >&2 && with_origin lfs pull >&2 && flush && ! has_lfs_pointers ||
+                fail "cannot fetch the Git LFS files of $SYNC_DEST: check that the server has them"
+            fi
+          }
+
+          # Check or apply, as $1 says, one checkout and all below it.
+          visit() {
+            git_dir=$SYNC_DEST/.git
+            if [ -e "$git_dir" ]; then
+              case $(repo rev-parse 2>&1) in
+                *safe.directory*) fail "$SYNC_DEST belongs to another account: run the task as its owner" ;;
+              esac
+              [ -d "$git_dir" ] || git_dir=$(repo rev-parse --absolute-git-dir) || exit 2
+            fi
+            journal=$git_dir/preflight-journal note=
+            "$1"
+            visit_lfs "$1"
+            visit_submodules "$1" || exit
+          }
+
           resolve_ref
-          if [ -e "$git_dir" ]; then
-            case $(repo rev-parse 2>&1) in
-              *safe.directory*) fail "$SYNC_DEST belongs to another account: run the task as its owner" ;;
-            esac
-            [ -d "$git_dir" ] || git_dir=$(repo rev-parse --absolute-git-dir) || exit 2
-          fi
-          journal=$git_dir/preflight-journal note=
-          "$1"
+          visit "$1"
           echo "$SYNC_DEST: is at commit $wanted$note"
         - sh
         - check
