@@ -19,6 +19,7 @@ from preflight.modules.support.apps.stamps import stamped_files
 from preflight.modules.support.apps.warnings import build_warnings, saving_warning
 from preflight.modules.support.base import Diff
 from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.inspection import link_warnings
 from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.transfer.delta.bases import OldFiles
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
@@ -133,6 +134,12 @@ async def inspect_folder(
     if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
         ctx.warn(saving_warning("would move", edits, saving))
+    if written := found.plan.steps.moves:
+        heir = dest.heir if written.keys() - dest.entries.keys() else ""
+        for warning in permissions.heir_warnings(goal.path, heir) + link_warnings(
+            goal.path, dest.root
+        ):
+            ctx.warn(warning)
     if names := _not_executable(found):
         ctx.warn(
             f"executable in the source, but not in {goal.path}, where files keep their mode: "

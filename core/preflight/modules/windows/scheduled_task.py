@@ -17,10 +17,7 @@ limit. It does not wait for mains power, a network or an idle machine.
 
 ## Choose the account
 
-Always set `run_as`. Without it, you get a warning, because a new scheduled task would run only
-while the account that registered it is signed in.
-
-Nobody is signed in at `startup`, so that trigger needs a service account such as `SYSTEM`. For a
+Always set `run_as`. The trigger `startup` needs a service account such as `SYSTEM`. For a
 program with a window, use `onlogon` and the account that signs in.
 
 ## Stop and restart the program

@@ -46,6 +46,8 @@ def owners(*paths):
         ("file", "dest", {"src": "large"}),
         ("file_line", "path", {"line": "x", "create": True}),
         ("directory", "path", {}),
+        ("sync", "dest", {"src": "tree"}),
+        ("archive", "dest", {"src": "tree.tar"}),
         ("symlink", "path", {"to": "nowhere", "force": True}),
     ],
 )

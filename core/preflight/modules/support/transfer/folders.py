@@ -26,7 +26,8 @@ _BATCH_CHARS = 200_000
 class Access(NamedTuple):
     """A POSIX mode and ``chown`` argument; ``None`` and an empty string change nothing.
 
-    A replacement tries to keep its ``old_owner``, and only then its ``special_bits``.
+    A replacement tries to keep its ``old_owner``, and only then its ``special_bits``. For a new
+    entry in a home, that is its heir.
     """
 
     mode: int | None = None

@@ -327,11 +327,15 @@ class SyncPlan:
     ) -> Access:
         mode = self._permissions.mode
         owner = _owner(self._permissions.owner, self._permissions.group)
+        heir = "" if owner else self._dest.heir_of(name)
         if entry.kind != "file":
-            return Access(new_mode, owner, is_mode_optional=True)
+            return Access(new_mode, owner, heir, is_mode_optional=True)
         if old is None:
             default = new_mode or (0o755 if entry.mode & stat.S_IXUSR else 0o644)
-            return Access(default if mode is None else mode, owner, is_mode_optional=mode is None)
+            heir = heir if self._permissions.allows_heir else ""
+            return Access(
+                default if mode is None else mode, owner, heir, is_mode_optional=mode is None
+            )
         old_owner = _owner(old.uid, old.gid)
         if name in self._setuid_helpers:
             return Access(old.mode, old_owner)

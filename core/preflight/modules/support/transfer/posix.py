@@ -30,6 +30,7 @@ from shlex import quote
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
+from preflight.modules.support.homes import FIND_HEIR, MAKE_FOLDERS
 from preflight.modules.support.inspection import GUARDED_PARENTS, SIGNATURE
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.permissions import Permissions
@@ -81,7 +82,9 @@ enter() { cd -P "$1" || exit; [ "$PWD" = "$1" ] || die "$1 has been replaced by 
 )
 
 # Each entry starts with two slashes, which no name contains. The arguments go to find.
-_SCAN = r"""
+_SCAN = (
+    FIND_HEIR
+    + r"""
 need find stat
 dir=$p
 while [ -n "$dir" ] && [ ! -e "$dir" ] && [ ! -L "$dir" ]; do
@@ -95,6 +98,7 @@ printf 'home=%s\n' "$(cd -P "${HOME:-/}" 2>/dev/null && pwd)"
 cd -P "$dir/" || exit
 printf 'root=%s\n' "${PWD%/}${p#"$dir"}"
 [ -w . ] && echo writable=yes
+find_heir; [ -z "$heir" ] || echo "heir=$heir"
 command -v gzip >/dev/null && echo gzip=yes
 date +now=%s
 case $(stat -c %.9Z . 2>/dev/null) in
@@ -106,6 +110,7 @@ esac
   df -Pk . | { read -r _; read -r _ all _ free _ && echo "disk=$all $free 1024 -"; }; } 2>/dev/null
 [ "$dir" != "$p" ] || LC_ALL=C find . "$@" -exec stat $option "$format" {} +
 """
+)
 
 # Runs the function main. A pipe would lose its exit status, so that leaves by descriptor 3.
 _GZIP_OUTPUT = r"""
@@ -123,7 +128,9 @@ _UNREADABLE = (
 )
 
 # Another account's staging folder is not trusted, unless the file system has no owners.
-_OPEN_STAGING = r"""
+_OPEN_STAGING = (
+    MAKE_FOLDERS
+    + r"""
 need find stat xargs dd
 command -v openssl >/dev/null || command -v shasum >/dev/null || need sha256sum
 [ ! -L "$p" ] || rm -f "$p" || exit
@@ -132,8 +139,10 @@ if [ -d "$p" ] && [ ! -O "$p" ]; then
   [ ! -O "$p-$$" ] || rm -rf "$p" || { rmdir "$p-$$"; exit 1; }
   rmdir "$p-$$"
 fi
-[ -d "$p" ] || { mkdir -p "${p%/*}/" && (umask 077; mkdir "$p"); } || exit
+[ -d "${p%/*}/" ] || make_folders "${p%/*}" || exit
+[ -d "$p" ] || (umask 077; mkdir "$p") || exit
 """
+)
 
 _DIGESTS = f"""
 need xargs{SUM}{FAST_SUM}[ -n "$sum" ] || need sha256sum
@@ -327,6 +336,7 @@ class PosixFolders:
         # Both bash and normpath keep two leading slashes, which would defeat path comparisons.
         root, home = (posixpath.normpath("/" + values[key].lstrip("/")) for key in ("root", "home"))
         tree = Tree(root=root, exists=bool(records), writable="writable" in values)
+        tree.heir = values.get("heir", "")
         tree.has_gzip = "gzip" in values
         holds_home = f"{home}/".startswith(f"{root}/")
         tree.protected = holds_home or posixpath.dirname(root) in GUARDED_PARENTS
@@ -461,6 +471,8 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
             yield from enter(name)
             if access.owner:
                 yield f"chown -h {access.owner} {path}"
+            elif access.old_owner:
+                yield f"chown -h {access.old_owner} {path} 2>/dev/null || :"
             if access.mode is not None:
                 yield f"[ -L {path} ] || {_chmod(access)} {access.mode:04o} {path}"
     for name in steps.removals:

@@ -66,6 +66,7 @@ class Tree(msgspec.Struct, kw_only=True):
     has_gzip: bool = False  # the target can unpack that format
     mode: int = 0o755
     uid: str = ""
+    heir: str = ""  # see the module homes
     unreadable: set[str] = set()  # folders whose entries are missing from the listing
     sent_bytes: int | None = None  # what it took to fill a staging folder, if worth reporting
 
@@ -79,6 +80,12 @@ class Tree(msgspec.Struct, kw_only=True):
         while name and name not in self.entries:
             name = parent_of(name)
         return name
+
+    def heir_of(self, name: str) -> str:
+        """Return the heir of a new entry, which has none in a folder of someone else."""
+        folder = self.heir and self.nearest(parent_of(name))
+        is_foreign = folder and self.entries[folder].uid != self.heir.partition(":")[0]
+        return "" if is_foreign else self.heir
 
     def expect_readable(self, names: Container[str]) -> None:
         """Raise if one of the named folders could not be listed."""
