@@ -63,6 +63,7 @@ from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.content import content_of, put_content
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.inspection import (
     MAX_SHOWN_BYTES,
@@ -257,7 +258,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         elif changes:
             await Permissions().take_over(state.file, ctx)
             script = Permissions().hand_over_script(state.file)
-            if await ctx.put_file_then(state.path, content, script, mode=None) is None and script:
+            result, _ = await put_content(state.path, content_of(content), None, ctx, then=script)
+            if script and result is None:
                 await ctx.exec(script, short=True)
         return Applied(message=f"changed {state.path}")
 
