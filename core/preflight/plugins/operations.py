@@ -57,6 +57,7 @@ from preflight.plugins.rpc.messages import (
 )
 from preflight.plugins.rpc.state import describe_too_large
 from preflight.project.parsing.text_file import UNEXPANDED
+from preflight.scripting.user_session import in_session
 
 T = TypeVar("T")
 
@@ -347,11 +348,14 @@ class OperationServer:
             self._activity.count(STREAM)
             keep_bytes = min(DEFAULT_KEEP_BYTES, limit // _MAX_GROWTH)
             ctx = ctx.for_item(params.index) if is_int(params.index) else ctx
+        script = params.script
+        if ctx.become and ctx.target.info.runtime_kind == "posix-shell":
+            script = in_session(script, ctx.become)
         with self._activity.command(params.script, ctx):
             if stream:
-                completed = await run_streamed(params.script, ctx, keep_bytes)
+                completed = await run_streamed(script, ctx, keep_bytes)
             else:
-                completed = await ctx.exec(params.script, keep_bytes=keep_bytes)
+                completed = await ctx.exec(script, keep_bytes=keep_bytes)
         if completed.killed_children and completed.exit_code == 0:
             ctx.warn(KILLED_CHILDREN)
         fields: dict[str, object] = {
