@@ -20,7 +20,7 @@ from preflight.events import (
     TargetOpCancelled,
     TransferProgress,
 )
-from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
+from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -173,7 +173,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     more_folders: Sequence[Path] = ()  # also searched for source files
     dry_run: bool = False
     unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
-    planned_changes: Callable[[], Sequence[Touch]] = tuple  # of all tasks; it renders them
+    planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
     render: Callable[[str], str] | None = None  # renders a template with the task's variables
     become: Become | None = None
     machine: str = ""  # equal for all targets on one machine

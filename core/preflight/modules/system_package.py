@@ -11,30 +11,31 @@
 ```
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
-of them, or alone. Recommended packages are not installed, so list those that you need.
+of them, or alone. Recommended packages are left out; with apt, the result names them.
+
+## Keep a version
+
+`upgrade` skips every package that has a `version` in the same playbook. To keep automatic updates
+and other playbooks away too, write `{name: player, version: "2.4", hold: true}`. A new `version`
+is installed even if the package is held, and the hold stays.
 
 ## The diff
 
 The diff lists everything that the package manager would install, upgrade or remove, including
-dependencies. The task never removes a package that its diff did not list. You get a warning if a
-package that you did not name must be removed.
+dependencies. The task never removes a package that its diff did not list.
 
 In a [review](../../guides/review.md), you approve the packages that you named, and every removal.
 The apply may install or upgrade other dependencies than the review listed.
 
-Sometimes the package manager cannot plan yet, as when an earlier task adds the package source. A
-dry run then lists only the named packages, and warns.
-
 ## The package index
 
 Before installing, the task runs `apt-get update` if a package source has changed or a package
-cannot be found. If a source is unreadable, you get a warning. `latest` and `upgrade` need a
+cannot be found. `latest` and `upgrade` need a
 current index, so they always update it, and fail if they cannot.
 
 ## Cleaning up
 
-`autoremove` never removes a package that the same task lists. But it might remove another task's
-package, if that was first installed as a dependency.
+`autoremove` spares the packages that the task lists, and those that are `present` in other tasks.
 
 With apt, `purge` also deletes the leftover configuration of an `absent` package that is already
 uninstalled. With dnf, `purge` has no effect: dnf always deletes unmodified configuration files, and
@@ -59,6 +60,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
@@ -68,6 +70,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.content import content_at, put_content
 from preflight.modules.support.effects import claims_on_each, configured_by
 from preflight.modules.support.packages.files import header_of, identify
+from preflight.modules.support.packages.playbook import pinned_packages, wanted_packages
 from preflight.modules.support.packages.scripts import (
     ERROR_PREFIXES,
     Transaction,
@@ -108,12 +111,14 @@ _VERSION_PUNCTUATION = frozenset(".+-:~^_")
 
 class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _Name
-    """The package, not a pattern."""
+    """The package, not a pattern. A virtual package stands for its provider."""
     version: Scalar | None = None
     """The exact version, which may be a downgrade."""
     ensure: Literal["present", "latest", "absent"] = "present"
     """`latest` also upgrades the package. A removed package counts as `absent` even if its
     configuration files remain."""
+    hold: bool | None = None
+    """apt only: sets or lifts a hold, as `apt-mark` does."""
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -155,6 +160,10 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     upgrades: dict[str, Change] = {}  # only queried for ``latest`` and ``upgrade``
     plan: list[Change] = []  # all that the package manager would do; only if something is due
     refreshed: bool = False  # the plan used a newer index than the system has
+    providers: dict[str, str] = {}  # the real package for each of the task's virtual ones
+    recommended: list[str] = []  # what the plan leaves out
+    pinned: list[str] = []  # by any task; only looked up for ``latest`` and ``upgrade``
+    spared: dict[str, str] = {}  # the versions of other tasks' packages that autoremove would take
 
 
 class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
@@ -172,7 +181,12 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         return params
 
     async def inspect(self, params: SystemPackageParams, ctx: TaskContext) -> PackageState:
-        return await _with_plan(params, await super().inspect(params, ctx), ctx)
+        """Query and plan, and do so again with real names if a package turns out to be virtual."""
+        state = await _plan_for_playbook(params, await super().inspect(params, ctx), ctx)
+        if providers := state.providers:
+            params = _resolved(params, state)
+            state = await _plan_for_playbook(params, await super().inspect(params, ctx), ctx)
+        return replace(state, providers=providers)
 
     def title(self, params: SystemPackageParams) -> str:
         return ", ".join(package.name for package in params.entries) or "the system"
@@ -211,7 +225,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         )
 
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
-        changes = _requested(params, state)
+        params = _resolved(params, state)
+        changes = [*_requested(params, state), *_hold_changes(params, state)]
         others = _side_effects(state.plan, changes)
         for removal in (change for change in others if change.after is None):
             changes.append(removal)
@@ -230,22 +245,30 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             count = len(params.packages)
             noun = "package" if count == 1 else "packages"
             return Diff(message=f"{count} {noun} in the desired state")
+        names = ", ".join(change.path for change in changes)
         return Diff(
             changes=changes,
             implied=implied,
             collateral=[change.path for change in others if change.after is None],
-            message=f"would change {', '.join(change.path for change in changes)}",
+            message=f"would change {names}{_left_out(state)}",
             reusable=state.refreshed,  # saves a download; the change checks its removals again
         )
 
     def warnings(
         self, params: SystemPackageParams, state: PackageState, _diff: Diff, _ctx: TaskContext
     ) -> list[str]:
+        params = _resolved(params, state)
         requested = _requested(params, state)
+        released = _transaction(params, state).release
         warnings = [
             f"{change.path} is held, so apt will refuse this: run apt-mark unhold {change.path}"
             for change in requested
-            if change.path in state.held
+            if change.path in state.held and change.path not in released
+        ]
+        warnings += [
+            f"{package.name} is latest here, but another task gives it a version: keep one"
+            for package in params.entries
+            if package.ensure == "latest" and package.name in state.pinned
         ]
         others = _side_effects(state.plan, requested)
         names = ", ".join(change.path for change in others if change.after is None)
@@ -261,6 +284,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         self, params: SystemPackageParams, state: PackageState, diff: Diff, ctx: TaskContext
     ) -> Applied[PackageState]:
         """Commit the transaction. The package index is refreshed only if that is necessary."""
+        params = _resolved(params, state)
         transaction, repair = _transaction(params, state), state.interrupted or state.broken
         upgrade = [name for name in transaction.upgrade if name in state.upgrades]
         transaction = replace(transaction, upgrade=upgrade)
@@ -281,6 +305,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         new_state = await self.run_change(
             script, params, ctx, error=f"{state.manager} failed", prefer=ERROR_PREFIXES, stream=True
         )
+        if new_state is not None:
+            new_state = replace(new_state, providers=state.providers, pinned=state.pinned)
         if new_state is not None and transaction.newest:
             new_state = await _with_upgrades(params, new_state, ctx)
         summary: list[str] = []
@@ -293,7 +319,35 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             summary.append(f"changed {', '.join(names)}")
         if others := [name for name in removals if name not in (*names, *unqualified)]:
             summary.append(f"removed {', '.join(others)}")
-        return Applied(state=new_state, message="; ".join(summary))
+        summary += [f"{change.path}: {change.after}" for change in _hold_changes(params, state)]
+        return Applied(state=new_state, message="; ".join(summary) + _left_out(state))
+
+
+def _resolved(params: SystemPackageParams, state: PackageState) -> SystemPackageParams:
+    """Replace each virtual package with its provider, unless that is listed too."""
+    packages = {p.name: p for p in params.entries if p.name not in state.providers}
+    for package in params.entries:
+        if provider := state.providers.get(package.name):
+            packages.setdefault(provider, replace(package, name=provider))
+    return replace(params, packages=list(packages.values()))
+
+
+def _left_out(state: PackageState) -> str:
+    if not state.recommended:
+        return ""
+    return f"; recommended, but left out: {truncate(', '.join(state.recommended), 120)}"
+
+
+def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Change]:
+    words = {True: "held", False: "not held"}
+    changes: list[Change] = []
+    for package in params.entries:
+        if package.hold and state.manager != "apt":
+            raise invalid(f"hold needs apt: run dnf versionlock add {package.name} with 'shell'")
+        if package.hold is not None:
+            before = words[package.name in state.held]
+            changes += changed(f"{package.name} (hold)", before, words[package.hold])
+    return changes
 
 
 def _requested(params: SystemPackageParams, state: PackageState) -> list[Change]:
@@ -308,12 +362,18 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
     due = [p for p in params.entries if _compare(p, params, replace(state, upgrades={}))]
     satisfied = [p for p in params.entries if p not in due and p.ensure != "absent"]
     upgrade = [package.name for package in satisfied if package.ensure == "latest"]
+    keep = {p.name: state.versions[p.name][0] for p in satisfied} if params.autoremove else {}
+    held = [p for p in params.entries if p.name in state.held]
+    moved = [p.name for p in held if p in due and p.hold is not False and (p.hold or _version(p))]
     return Transaction(
         manager=state.manager,
         install={package.name: _version(package) for package in due if package.ensure != "absent"},
         remove=[package.name for package in due if package.ensure == "absent"],
         upgrade=upgrade,
-        keep={p.name: state.versions[p.name][0] for p in satisfied} if params.autoremove else {},
+        keep=keep | state.spared,
+        frozen=state.pinned if params.upgrade else [],
+        release=[*moved, *(p.name for p in held if p.hold is False)],
+        hold=[*moved, *(p.name for p in params.entries if p.hold and p not in held)],
         newest=params.upgrade or any(package.ensure == "latest" for package in params.entries),
         upgrade_all=params.upgrade,
         purge=params.purge,
@@ -321,6 +381,25 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
         file=(params.remote_src or "") if due else "",
         lock_s=math.ceil(parse_duration(params.lock_timeout)),
     )
+
+
+async def _plan_for_playbook(
+    params: SystemPackageParams, state: PackageState, ctx: TaskContext
+) -> PackageState:
+    """Plan so that ``upgrade`` and ``autoremove`` do not undo the other tasks."""
+    transaction = _transaction(params, state)
+    if transaction.newest:
+        state = replace(state, pinned=pinned_packages(ctx))
+    planned = await _with_plan(params, state, ctx)
+    removed = {each.path: each.before for each in planned.plan if each.before and not each.after}
+    if not (params.autoremove and removed):
+        return planned
+    wanted = wanted_packages(ctx).difference(transaction.remove)
+    if not (spared := {name: old for name, old in removed.items() if name in wanted}):
+        return planned
+    sparing = await _with_plan(params, replace(state, spared=spared), ctx)
+    is_impossible = not sparing.plan and (transaction.install or transaction.remove)
+    return planned if is_impossible else sparing
 
 
 async def _with_plan(
@@ -349,6 +428,12 @@ async def _with_plan(
         upgrades={change.path: change for change in _listed("upgrade", result)},
         plan=_listed("plan", result),
         refreshed="refreshed" in values,
+        providers={
+            name: provider
+            for name, provider in re.findall(r"(?m)^provider=(.*)\|(.+)$", result.text)
+            if transaction.install.get(name) == ""
+        },
+        recommended=re.findall(r"(?m)^recommended=(.*)", result.text),
     )
 
 
@@ -410,6 +495,8 @@ def bind_packages(args: Args) -> SystemPackageParams:
         if version and package.ensure != "present":
             conflict = f"{package.name} has ensure: {package.ensure}"
             raise invalid(f"packages: {conflict}, so remove its version")
+        if package.hold and package.ensure != "present":
+            raise invalid(f"packages: {package.name} cannot be both held and {package.ensure}")
         # A hyphen at the end would tell apt to remove the package.
         if version.endswith("-") or not all(
             char.isascii() and (char.isalnum() or char in _VERSION_PUNCTUATION) for char in version
@@ -442,7 +529,7 @@ def _purge(name: str) -> Change:
 def _effects(args: Args) -> Effects:
     touches = configured_by("/etc/apt", "/etc/dnf", "/etc/yum.repos.d")
     touches += on_path("reads", args.get("remote_src"))
-    claims = claims_on_each(args, "packages", "package", "name", "version")
+    claims = claims_on_each(args, "packages", "package", "name", "version hold")
     return Effects(touches, reach="installation", claims=claims)
 
 
@@ -459,6 +546,7 @@ BUILTIN = Builtin(
         "name": "write 'packages: [mpv]'",
         "state": "write 'packages: [{name: mpv, ensure: absent}]'",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
+        "install_recommends": "list the recommended packages that you need",
         "update_cache": "leave it out: the index is updated when that is necessary",
         "cache_valid_time": "leave it out: the index is updated when that is necessary",
     },

@@ -84,6 +84,24 @@ def test_new_source_is_used_and_a_review_covers_dependents(vm, project):
     assert vm.run("dpkg --get-selections | grep -E 'lab-(other|desktop)\\s+install' || true") == ""
 
 
+def test_pin_hold_and_virtual_package_agree_with_apt(vm, project):
+    vm.run("dpkg --install /srv/apt/lab-*_1.0_all.deb; apt-mark hold lab-other")
+    entries = [{"name": "lab-hello", "version": "1.0"}, {"name": "lab-other", "version": "2.0"}]
+    project.write(
+        {"system_package": {"packages": [*entries, "ssh-server"]}},
+        {"system_package": {"upgrade": True}},
+    )
+    project.run("apply")
+    report = vm.run("""
+        dpkg-query -Wf '${db:Status-Abbrev}${Version},' lab-hello lab-other
+        apt-get -s install ssh-server lab-hello
+        dpkg --force-hold --purge lab-hello lab-other
+    """)
+    assert report.startswith("ii 1.0,hi 2.0,")
+    assert "selecting 'openssh-server'" in report
+    assert "Inst lab-hello [1.0] (2.0" in report  # so it was the pin that kept it
+
+
 def test_cancelled_installation_is_repaired_and_reported(vm, project):
     pause_in(vm, "preinst")
     project.write(package("lab-hello", version="1.0"))

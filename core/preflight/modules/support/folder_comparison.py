@@ -250,7 +250,7 @@ def _taken_over(dropped: set[str], goal: Goal, ctx: TaskContext) -> set[str]:
     """Return those of the old build's entries that another task now writes or mirrors."""
     if not dropped:
         return set()
-    changes = ctx.planned_changes()
+    changes = [change for effects in ctx.planned_effects() for change in effects.changes]
     written = {change.resource for change in changes if change.verb in ("writes", "replaces")}
     mirrored = {change.resource for change in changes if change.verb == "replaces"}
     mirrored -= {*containers(path_resource(goal.path)), path_resource(goal.path)}

@@ -22,7 +22,7 @@ from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
 from preflight.events import Status
-from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, on_path
+from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch, on_path
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -71,16 +71,16 @@ def resolve_task(context: TargetContext, spec: TaskSpec) -> TaskInputs:
     return TaskInputs(spec, scope, context.module_inputs(spec.module), context.playbook)
 
 
-def _planned_changes(context: TargetContext) -> list[Touch]:
-    """Return what the target's tasks declare that they change, whatever their tags."""
-    changes: list[Touch] = []
+def _planned_effects(context: TargetContext) -> list[Effects]:
+    """Return what the target's tasks declare that they do, whatever their tags."""
+    effects: list[Effects] = []
     for spec in context.tasks:
         if not spec.reads:  # so that a check and an apply agree
             inputs = resolve_task(context, spec)
             with suppress(PreflightError):  # reported when that task runs
                 for _, args in inputs.items.runnable():
-                    changes += inputs.effects(args).changes
-    return changes
+                    effects.append(inputs.effects(args))
+    return effects
 
 
 class TaskRun:
@@ -307,7 +307,7 @@ class TaskRun:
             more_folders=folders[1:],
             dry_run=context.dry_run or context.only_checks,
             unapplied=self._unapplied,
-            planned_changes=partial(_planned_changes, context),
+            planned_effects=partial(_planned_effects, context),
             render=None if items.is_loop else items.renderer_for_module(0),
             item_output=self.report.output.for_item,
             become=self._become(),

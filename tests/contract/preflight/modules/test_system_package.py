@@ -163,6 +163,19 @@ async def test_downgrades_to_an_exact_version(bench: Workbench, archive: DebArch
     assert [(change.before, change.after) for change in older.changes] == [("2.0", "1.0")]
 
 
+async def test_hold_outlasts_a_new_version_and_a_failure(bench, archive):
+    for version in ("1.0", "2.0"):
+        archive.publish("pfone", version, Recommends="pfextra | pfother")
+    first = await bench.converge("system_package", packages=packages("pfone", hold=True))
+    assert first.message.endswith("recommended, but left out: pfextra")
+    await bench.converge("system_package", packages=packages("pfone", version="1.0"))
+    with pytest.raises(ModuleError, match="was not found"):
+        await bench.apply("system_package", packages=packages("pfone", version="3.0"))
+    assert archive.states() == {"pfone": "hi 1.0"}
+    await bench.converge("system_package", packages=packages("pfone", hold=False))
+    assert archive.states() == {"pfone": "ii 1.0"}
+
+
 async def test_leftover_configuration_counts_as_absent(
     bench: Workbench, archive: DebArchive
 ) -> None:
@@ -246,9 +259,10 @@ async def test_reports_an_unknown_package(bench: Workbench, archive: DebArchive)
     assert archive.calls("update") == 1
 
 
-async def test_rejects_a_virtual_package(bench: Workbench, archive: DebArchive) -> None:
+async def test_rejects_an_ambiguous_virtual_package(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0", Provides="pfvirtual")
-    with pytest.raises(ModuleError, match="pfvirtual is a virtual package"):
+    archive.publish("pftwo", "1.0", Provides="pfvirtual")
+    with pytest.raises(ModuleError, match="pfvirtual is a virtual package: name one of pf"):
         await bench.apply("system_package", packages=packages("pfvirtual"))
     assert archive.states() == {}
 

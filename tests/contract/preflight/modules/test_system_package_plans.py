@@ -5,6 +5,7 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.modules.system_package import BUILTIN
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.rpm_archive import RpmArchive
 
@@ -69,6 +70,20 @@ async def test_check_warns_of_a_held_package(bench, archive):
     assert any("apt-mark unhold pfone" in line for _, line in bench.lines)
     with pytest.raises(ModuleError, match="Held packages"):
         await bench.apply("system_package", packages=[absent("pfone")])
+
+
+async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, archive):
+    archive.publish("pfpin", "1.0")
+    archive.publish("pflib", "1.0")
+    archive.publish("pfone", "1.0", Provides="pfvirtual", Depends="pfpin, pflib")
+    assert (await bench.apply("system_package", packages=["pfvirtual"])).message == "changed pfone"
+    archive.publish("pfpin", "2.0")
+    archive.publish("pfone", "2.0", Provides="pfvirtual", Depends="pfpin")
+    assert not (await bench.check("system_package", packages=["pfvirtual"])).needs_change
+    other = BUILTIN.effects({"packages": ["pflib", {"name": "pfpin", "version": "1.0"}]})
+    bench.change_context(planned_effects=lambda: [other])
+    await bench.apply("system_package", upgrade=True, autoremove=True)
+    assert installed(archive) == {"pfpin": "ii 1.0", "pflib": "ii 1.0", "pfone": "ii 2.0"}
 
 
 async def test_autoremove_spares_listed_packages(bench, archive):

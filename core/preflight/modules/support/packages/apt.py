@@ -8,7 +8,17 @@ FUNCTIONS = r"""
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
 options=
 eval "$(apt-config shell lists Dir::State::Lists/d sources Dir::Etc::SourceList/f \
-  source_parts Dir::Etc::SourceParts/d)"
+  source_parts Dir::Etc::SourceParts/d preferences Dir::Etc::Preferences/f)"
+# Private preferences keep an upgrade away from pinned packages. The first entry for a name wins.
+pins=
+if [ -n "$frozen" ]; then
+  pins="-o Dir::Etc::Preferences=$work/preferences"
+  {
+    dpkg-query -W -f '${db:Status-Status} ${binary:Package} ${Version}\n' -- $frozen | awk '
+      $1 == "installed" { print "Package: " $2 "\nPin: version " $3 "\nPin-Priority: 9999\n" }'
+    cat "$preferences"
+  } >"$work/preferences" 2>/dev/null
+fi
 known() {
   [ "$#" -gt 0 ] || return 0
   apt-cache $options pkgnames >"$work/names" || return 1
@@ -17,7 +27,8 @@ known() {
     name=${spec%%[:=]*}
     grep -q -x -F -e "$name" "$work/names" && continue
     if apt-cache $options --all-names pkgnames | grep -q -x -F -e "$name"; then
-      echo "E: $name is a virtual package: specify a package that provides it" >&2
+      [ "$spec" != "${spec%=*}" ] || continue
+      echo "E: $name is a virtual package and has no version: name one that provides it" >&2
     else echo "E: Unable to locate package $name" >&2
     fi
     return 100
@@ -29,14 +40,25 @@ transaction() {
   shift
   flags="--no-install-recommends $downgrades ${purge:+--purge} ${autoremove:+--auto-remove}"
   for name in $removed; do set -- "$@" "$name-"; done
-  if [ -n "$upgrade_all" ]; then "$run" upgrade --with-new-pkgs $flags
+  if [ -n "$upgrade_all" ]; then "$run" upgrade --with-new-pkgs $flags -- $kept
   else "$run" install $flags -- "$@" $kept
   fi
 }
-simulate() { apt-get $options -o Dir::Log::Planner= -s -q "$@" </dev/null >"$work/simulation"; }
+# With -q, apt would not say which provider it selects.
+simulate() {
+  apt-get $options $pins -o Dir::Log::Planner= -o quiet::NoProgress=true -s -q=0 "$@" \
+    </dev/null >"$work/simulation"
+}
+explain() {
+  grep '^ .* : ' "$work/simulation"
+  awk '/^[^ ]/ { name = /is a virtual package provided by/ ? $2 : "" }
+    name && /^  / { providers[name] = providers[name] " " $1 }
+    END { for (name in providers)
+      print "E: " name " is a virtual package: name one of" providers[name] }' "$work/simulation"
+}
 plan() {
   known "$@" || return
-  transaction simulate "$@" || { grep '^ .* : ' "$work/simulation" >&2; return 100; }
+  transaction simulate "$@" 2>"$work/errors" || { explain; cat "$work/errors"; return 100; } >&2
   sed -nE -e 's/^Inst ([^ ]+) (\[([^ ]+)\] )?\(([^ ]+).*/plan=\1|\3|\4/p' \
     -e 's/^(Remv|Purg) ([^ ]+)( \[([0-9][^ ]*)\])?.*/plan=\2|\4|/p' "$work/simulation"
 }
@@ -80,19 +102,27 @@ upgrades() {
   simulate upgrade --with-new-pkgs --no-install-recommends || return 1
   sed -nE 's/^Inst ([^ ]+) (\[([^ ]+)\] )?\(([^ ]+).*/upgrade=\1|\3|\4/p' "$work/simulation"
 }
+notes() {
+  sed -nE "s/^Note, selecting '(.+)' instead of '(.+)'$/provider=\2|\1/p" "$work/simulation"
+  awk '/^[^ ]/ { is_listed = /^Recommended packages:/; next }
+    is_listed { for (i = 1; i <= NF; i++) {
+      if ($i != "|" && previous != "|") print "recommended=" $i
+      previous = $i
+    } }' "$work/simulation"
+}
 preview() {
   if [ "$#" -gt 0 ] && [ -z "$fresh" ]; then
-    ! has_new_source && plan "$@" 2>/dev/null && return
+    ! has_new_source && plan "$@" 2>/dev/null && notes && return
     refresh 2>/dev/null
     unread_sources
   fi
-  plan "$@"
+  plan "$@" && notes
 }
 """
 
 CHANGE = r"""
 apt() {
-  apt-get -y -q -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef \
+  apt-get $pins -y -q -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef \
     -o Dpkg::Options::=--force-confold "$@"
 }
 update() { fresh=yes; attempt apt update && touch "$lists"; }
@@ -121,11 +151,21 @@ repair() {
     -- $reinstall
   attempt "$@" || { attempt apt update && attempt "$@"; }
 }
+# Only the task's own holds are lifted, and a change that fails puts them back.
+set_holds() {
+  result=$?
+  [ "$result" = 0 ] || held=$released
+  [ -z "$held" ] || attempt apt-mark hold $held || result=$code
+  exit "$result"
+}
+trap set_holds EXIT
+trap 'exit 143' TERM HUP INT
 if [ -n "$needs_repair" ]; then
   echo "Repairing an interrupted package operation"
   # If the repair fails, the requested removal or upgrade may still fix the broken package.
   repair "$@" || [ -n "$removed$*" ] || exit "$code"
 fi
+[ -z "$released" ] || attempt apt-mark unhold $released || exit "$code"
 [ -n "$removed$*$upgrade_all$autoremove" ] || exit 0
 if [ -n "$newest" ]; then update || exit "$code"
 elif [ "$#" -gt 0 ] && { [ -n "$refresh" ] || has_new_source; }; then

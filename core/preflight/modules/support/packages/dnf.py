@@ -29,6 +29,8 @@ watch() {
     fi
   done
 }
+pins=${frozen:+--setopt=best=False}
+for name in $frozen; do pins="$pins --exclude=$name"; done
 # Passes each step of the task to a command. Unused packages go first, while the plan still holds.
 steps() {
   run=$1
@@ -40,7 +42,7 @@ steps() {
     return
   [ -z "$autoremove" ] || "$run" $keep autoremove || return
   [ "$#" -eq 0 ] || "$run" --setopt=install_weak_deps=False install $erasing "$@" || return
-  [ -z "$upgrade_all$upgraded" ] || "$run" --setopt=install_weak_deps=False upgrade $upgraded
+  [ -z "$upgrade_all$upgraded" ] || "$run" $pins --setopt=install_weak_deps=False upgrade $upgraded
 }
 # dnf shows a transaction only as a table, and fails when it is told not to proceed.
 simulate() {
@@ -77,15 +79,34 @@ installed_version() { rpm -q --qf '%{EVR}\n' -- "$1" | tail -n 1; }
 INSPECT = r"""
 refresh() { command dnf -q --refresh makecache </dev/null >&2; }
 upgrades() {
+  if [ -n "$pins" ]; then  # only a plan knows what else a pin keeps back
+    simulate $pins --setopt=install_weak_deps=False upgrade >"$work/plan" || return 1
+    awk '!/[|]$/ && sub(/^plan=/, "upgrade=")' "$work/plan"
+    return
+  fi
   list=$(command dnf -q repoquery --upgrades --latest-limit=1 --qf '%{name} %{evr}\n' "$@") ||
     return 1
   printf '%s\n' "$list" | while read -r name new; do
     [ -z "$new" ] || echo "upgrade=$name|$(installed_version "$name")|$new"
   done
 }
+is_planned() { grep -q -F -e "plan=$1|" "$work/plan"; }
+provider_of() {
+  for other in $(command dnf -q --assumeno repoquery --qf '%{name}\n' --whatprovides "$1"); do
+    if is_planned "$other"; then echo "$other"; return; fi
+  done
+  rpm -q --qf '%{NAME} ' --whatprovides -- "$1"
+}
 preview() {
   erasing=${removed:+--allowerasing}  # the removal may make room for a conflicting package
-  steps simulate "$@"
+  steps simulate "$@" >"$work/plan"
+  result=$?
+  cat "$work/plan"
+  [ "$result" = 0 ] || return "$result"
+  for name in $unversioned; do
+    is_planned "$name" && continue
+    if provider=$(provider_of "$name"); then echo "provider=$name|${provider%% *}"; fi
+  done
 }
 """
 

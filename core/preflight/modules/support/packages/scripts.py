@@ -75,6 +75,7 @@ attempt() {
 
 # Prints "upgrade=NAME|OLD|NEW" for each newer version, and "plan=NAME|OLD|NEW" for each package
 # that the transaction would touch. A plan that cannot be made is left for the change to report.
+# "provider=NAME|REAL" resolves a virtual package, and "recommended=NAME" is one that is left out.
 _PLAN = r"""
 [ -z "$newest" ] || refresh || exit 1
 if [ -n "$upgrade_all$upgraded" ]; then
@@ -116,7 +117,8 @@ class Transaction(msgspec.Struct, frozen=True, kw_only=True):
     ``install`` maps names to versions, which may be empty. If ``file`` is set, it provides the only
     package. ``upgrade`` names the installed packages that need their newest version, and ``keep``
     maps those that ``autoremove`` must spare to their versions. ``newest`` requires a current
-    index.
+    index. ``upgrade_all`` skips the ``frozen`` packages. The holds of ``release`` are lifted before
+    the change, and those of ``hold`` are set after it.
     """
 
     manager: str
@@ -124,6 +126,9 @@ class Transaction(msgspec.Struct, frozen=True, kw_only=True):
     remove: Sequence[str]
     upgrade: Sequence[str]
     keep: Mapping[str, str]
+    frozen: Sequence[str]
+    release: Sequence[str]
+    hold: Sequence[str]
     newest: bool
     upgrade_all: bool
     purge: bool
@@ -190,6 +195,7 @@ def _preamble(transaction: Transaction) -> str:
     if backend is apt:
         requested += transaction.upgrade
         pinned = pinned and "--allow-downgrades"
+    if backend is apt and not transaction.upgrade_all:
         # Requesting the installed version marks a package as manually installed.
         kept = [apt.spec(name, transaction.keep[name]) for name in kept if name not in requested]
     if file:
@@ -200,6 +206,10 @@ def _preamble(transaction: Transaction) -> str:
         upgraded=" ".join(transaction.upgrade),
         removed=" ".join(transaction.remove),
         kept=" ".join(kept),
+        unversioned=" ".join(name for name, version in install if not version),
+        frozen=" ".join(transaction.frozen),
+        released=" ".join(transaction.release),
+        held=" ".join(transaction.hold),
         downgrades=pinned,
         purge=transaction.purge,
         autoremove=transaction.autoremove,
