@@ -16,19 +16,17 @@
   service: {name: player, state: restarted}
 ```
 
+Stopping or disabling a service that does not exist only warns.
+
 ## On Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the journal. A failed unit counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, set `startup_type` to
-`manual` or `automatic`. systemd cannot mask a unit whose file is in `/etc/systemd/system`, so there
-the task fails and stops nothing. Use `state: stopped` with `startup_type: manual` instead.
+`manual` or `automatic`.
 
-- A `static` or `indirect` unit counts as `manual`, and cannot be `automatic`.
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
-- The task warns if an enabled unit will not start at boot. Correct the unit's `WantedBy`, and apply
-  again.
 - With `user`, the task still needs root. The account must be signed in, or
   [allowed to run services without a login](../modules.md#tasks-without-a-module). The task waits up
   to five minutes for the account's own systemd to start.
@@ -75,6 +73,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
+from preflight.modules.support.packages.playbook import unwanted_packages
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
 from preflight.modules.support.script_output import (
     NEED,
@@ -110,6 +109,7 @@ _OTHER_UNITS = tuple(
 _AS_SYSTEM = """
 runtime_units=/run/systemd/system
 as_owner() { "$@"; }
+analyze() { systemd-analyze "$@"; }
 """
 # Redirects the scripts below to the service manager of $user.
 _AS_USER = r"""
@@ -137,9 +137,23 @@ other_units="/etc/systemd/user /etc/xdg/systemd/user ${home%/}/.local/share/syst
 other_units="$other_units /usr/local/lib/systemd/user /usr/lib/systemd/user"
 runtime_units=/run/user/$uid/systemd/user
 as_owner() { runuser -u "$user" -- "$@"; }
-systemctl() {
-  runuser -u "$user" -- env -i HOME="$home" PATH="$PATH" XDG_RUNTIME_DIR="/run/user/$uid" \
-    systemctl --user "$@"
+in_session() {
+  runuser -u "$user" -- env -i HOME="$home" PATH="$PATH" XDG_RUNTIME_DIR="/run/user/$uid" "$@"
+}
+systemctl() { in_session systemctl --user "$@"; }
+# In the real runtime folder, this would replace the socket of the running manager.
+analyze() {
+  scratch=$(in_session mktemp -d) || return
+  in_session XDG_RUNTIME_DIR="$scratch" systemd-analyze --user "$@"
+  in_session rm -rf -- "$scratch"
+}
+"""
+# Prints on one line why systemd refuses the unit whose full name is $1.
+_BAD_SETTINGS = r"""
+bad_settings() {
+  (cd / && analyze verify --man=no -- "$1") 2>&1 | grep -F -e "${1%%@*}" |
+    grep -v -e 'bad unit file setting' -e 'has fatal error' | tail -n 3 |
+    awk '{ printf "%s%s", (NR > 1 ? " " : ""), $0 }'
 }
 """
 # Prints the unit's properties, and then, after $separator, those of each unit that it starts.
@@ -156,6 +170,7 @@ describe() {
   [ -L "$file" ] || [ ! -s "$file" ] || echo AdminFile=yes
 }
 describe "$unit"
+case $properties in *LoadState=bad-setting*) printf 'BadSettings=%s\n' "$(bad_settings "$id")"; esac
 printf 'Directory=%s\n' "$admin_units" $other_units
 echo "Enabled=$(systemctl is-enabled -- "$id" 2>/dev/null | tail -n 1)"
 if [ -e "$file" ] || [ -L "$file" ]; then printf '%s\n' "MaskError=its unit file is $file"
@@ -219,7 +234,13 @@ fail() {
   esac 2>/dev/null
   exit 1
 }
-systemctl "$verb" -- "$unit" || fail
+if ! error=$(systemctl "$verb" -- "$unit" 2>&1); then
+  cause=
+  case $error in *'bad unit file setting'*) cause=$(bad_settings "$unit") ;; esac
+  printf '%s\\n' "${cause:-$error}" >&2
+  fail
+fi
+[ -z "$error" ] || printf '%s\\n' "$error" >&2
 """
 # systemd reports most services as started once it has forked. With Restart=, a service that crashed
 # may be active again already, but then it has a new invocation ID.
@@ -301,11 +322,19 @@ class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
         """Whether the service should run, or ``None`` to leave it as it is."""
         return None if self.state is None else self.state in ("running", "restarted", "reloaded")
 
+    @property
+    def only_switches_off(self) -> bool:
+        """Whether a service that does not exist is as good as the desired one."""
+        if self.running or self.startup == "automatic" or self.execute:
+            return False
+        return self.running is False or self.startup == "disabled"
+
 
 class Unit(msgspec.Struct, frozen=True, kw_only=True):
     """The state of a systemd unit. ``id`` is its real name, which ``systemctl enable`` requires."""
 
     id: str
+    exists: bool
     active: str
     enabled: str
     config_names: frozenset[str]  # of its own files
@@ -354,6 +383,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
     async def inspect(self, params: ServiceParams, ctx: TaskContext) -> Unit:
         """Inspect the unit. A dry run predicts the reload that earlier tasks would require."""
         unit = await super().inspect(params, ctx)
+        if not unit.exists and unit.active in _NOT_RUNNING:
+            wait_for_earlier_tasks(params, ctx)
 
         def is_pending(names: frozenset[str]) -> bool:
             return any(configures(change.path, names, unit.directories) for change in ctx.unapplied)
@@ -379,13 +410,17 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         drop_ins = re.findall(r"^DropIn=(.*)", result.text, re.MULTILINE)
         needs_reload = files_changed(properties, drop_ins, directories)
         load_state = properties.get("LoadState", "unknown")
-        if load_state not in ("loaded", "masked") and not (needs_reload and params.running):
+        is_missing = load_state == "not-found" and params.only_switches_off and not needs_reload
+        is_usable = load_state in ("loaded", "masked") or (needs_reload and params.running)
+        if not is_usable and not is_missing:
             cause = properties.get("LoadError", "").partition(" ")[2].strip('"')
+            cause = properties.get("BadSettings") or cause
             cause = cause or "install the package that provides it"
             raise ModuleError(f"cannot load unit {params.name} ({load_state}): {cause}")
         oneshot = properties.get("Type") == "oneshot"
         return Unit(
             id=unit_id,
+            exists=not is_missing,
             active=properties.get("ActiveState", ""),
             enabled=properties.get("Enabled") or properties.get("UnitFileState", ""),
             config_names=config_names(properties),
@@ -424,18 +459,26 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             ]
         if not changes and unit.is_outdated and unit.active in _RUNNING:
             changes = [Change(path=f"{name} (unit files)", before="outdated", after="reloaded")]
+        if not changes and not unit.exists:
+            return Diff(message=f"{name} does not exist")
         if not changes:
             enabled = unit.enabled or "no unit file"
             return Diff(message=f"{name} is up to date: {unit.active}, {enabled}")
         summary = ", ".join(f"{change.before} → {change.after}" for change in changes)
+        if params.startup_type == "disabled" and _startup_changes(params, unit):
+            summary += "; nothing can start it, unlike with startup_type: manual"
         essential = without_earlier_state(changes, name, params)
         return Diff(changes=changes, essential=essential, message=f"{name}: {summary}")
 
     def warnings(
-        self, params: ServiceParams, unit: Unit, diff: Diff, _ctx: TaskContext
+        self, params: ServiceParams, unit: Unit, diff: Diff, ctx: TaskContext
     ) -> list[str]:
-        """Warn about an enabled unit that nothing starts. After a change, ``change`` does that."""
-        return [] if diff.changes else _startup_warnings(params, unit)
+        """Warn about a unit that is missing or never starts. ``change`` warns for itself."""
+        if diff.changes:
+            return []
+        if not unit.exists and not _is_removed_by_playbook(unit, ctx):
+            return [missing_warning(params)]
+        return _startup_warnings(params, unit)
 
     def unmet(self, params: ServiceParams, unit: Unit) -> list[Change]:
         """Return the remaining differences; a restarted unit only has to be running, or have run.
@@ -468,7 +511,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             steps.append(_systemctl("stop"))
         elif unit.needs_reload and unit.is_elapsed_timer:
             steps.append(_systemctl("restart"))  # a reload only reschedules waiting timers
-        if params.startup == "disabled" and unit.enabled != "masked":
+        if params.startup == "disabled" and _startup_changes(params, unit):
             steps += [_systemctl("mask"), _FLUSH]
         script, error = "\n".join(steps), f"failed to change service {params.name}"
         if unit.enabled == "transient" and params.state == "stopped" and params.startup is None:
@@ -487,6 +530,25 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         return Applied(state=state, message=diff.message)
 
 
+def wait_for_earlier_tasks(params: ServiceParams, ctx: TaskContext) -> None:
+    """Leave a missing service undecided in a dry run, if an earlier task may still install it."""
+    if ctx.unapplied:
+        raise ModuleError(f"service {params.name} not found")
+
+
+def missing_warning(params: ServiceParams) -> str:
+    return f"there is no service {params.name} to switch off: is the name right?"
+
+
+def _is_removed_by_playbook(unit: Unit, ctx: TaskContext) -> bool:
+    """Return whether a task deletes the unit's file, or the package of the same name."""
+    return unit.id.rpartition(".")[0] in unwanted_packages(ctx) or any(
+        configures(deletion.path, unit.config_names, unit.directories)
+        for effects in ctx.planned_effects()
+        for deletion in effects.deletions
+    )
+
+
 def without_earlier_state(
     changes: list[Change], name: str, params: ServiceParams
 ) -> list[Change] | None:
@@ -502,9 +564,9 @@ def without_earlier_state(
 
 def _preamble(unit: str, user: str | None) -> str:
     if user is not None:
-        return NEED + assign(unit=unit, user=user) + _AS_USER
+        return NEED + assign(unit=unit, user=user) + _AS_USER + _BAD_SETTINGS
     folders = assign(admin_units=_ADMIN_UNITS, other_units=" ".join(_OTHER_UNITS))
-    return NEED + assign(unit=unit) + folders + _AS_SYSTEM
+    return NEED + assign(unit=unit) + folders + _AS_SYSTEM + _BAD_SETTINGS
 
 
 def _systemctl(command: str) -> str:
@@ -531,7 +593,7 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
     if desired == "automatic" and current == "enabled" and unit.not_linked_to:
         after = f"enabled for {unit.not_linked_to}"
         return [Change(path=f"{name} (startup)", before="never started", after=after)]
-    if desired is None or current in _STARTUP_STATES[desired]:
+    if desired is None or not unit.exists or current in _STARTUP_STATES[desired]:
         return []
     if desired == "automatic" and current in ("static", "indirect"):
         cause = "has no [Install] section" if current == "static" else "starts through other units"

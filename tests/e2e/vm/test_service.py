@@ -89,12 +89,18 @@ async def test_unreachable_states_are_refused_before_anything_changes(vm, bench)
         ({"name": "local", "state": "disabled"}, "cannot mask local: its unit file is /etc"),
         ({"name": "job", "state": "running"}, "oneshot unit and cannot stay running"),
         ({"name": "job", "startup_type": "automatic"}, "no .Install. section"),
-        ({"name": "nope", "state": "stopped"}, r"cannot load unit nope \(not-found\).*not found"),
+        ({"name": "nope", "state": "running"}, r"cannot load unit nope \(not-found\).*not found"),
     ]:
         for phase in (bench.check, bench.apply):
             with pytest.raises(ModuleError, match=message):
                 await phase("service", **params)
     assert state(vm, "local") == "active disabled"
+
+    assert not (await bench.check("service", name="nope", state="disabled")).needs_change
+    vm.write(f"{ETC}/local.service", "[Service]\nExecStart=bin/player\n")
+    for phase in (bench.apply, bench.check):  # before and after the reload
+        with pytest.raises(ModuleError, match=r"local\.service:2: .*bin/player"):
+            await phase("service", name="local", state="restarted")
 
 
 async def test_restarted_runs_a_oneshot_unit_and_reports_its_result(vm, bench):
@@ -127,6 +133,9 @@ async def test_user_unit_waits_for_a_manager_that_is_starting(vm, bench, monkeyp
         await bench.apply("shell", **is_active)
     bench.change_context(become=None)
     vm.run("loginctl enable-linger panel")
+    vm.write("/etc/systemd/user/empty.service", "[Service]\nType=simple\n")
+    with pytest.raises(ModuleError, match="has no ExecStart"):
+        await bench.apply("service", name="empty", user="panel", state="running")
     await bench.converge("service", name="idle", user="panel", state="running")
     bench.change_context(become=Become(user="panel"))
     assert (await bench.apply("shell", **is_active)).message == "active"

@@ -9,7 +9,12 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.service import ServiceParams, without_earlier_state
+from preflight.modules.service import (
+    ServiceParams,
+    missing_warning,
+    wait_for_earlier_tasks,
+    without_earlier_state,
+)
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid, unsupported_on_windows
 from preflight.modules.windows.support.accounts import builtin_name
@@ -65,6 +70,8 @@ def _command(params: ServiceParams, service: ServiceState) -> str:
 def _diff(params: ServiceParams, service: ServiceState) -> Diff:
     if params.ensure == "absent":
         return _diff_removal(service) if service.name else Diff()
+    if not service.name and params.only_switches_off:
+        return Diff(message=f"{params.name} does not exist")
     changes: list[Change] = []
     steps: dict[str, object] = {"create": not service.name}
     if not service.name:
@@ -124,6 +131,14 @@ def _diff_status(params: ServiceParams, service: ServiceState) -> Diff:
 
 class WindowsService(ScriptedModule[ServiceParams, ServiceState]):
     """Creates, configures, starts, stops and removes a service."""
+
+    def warnings(
+        self, params: ServiceParams, state: ServiceState, diff: Diff, ctx: TaskContext
+    ) -> list[str]:
+        if state.name or diff.changes or params.ensure == "absent":
+            return []
+        wait_for_earlier_tasks(params, ctx)
+        return [missing_warning(params)]
 
     def is_free_text(self, _params: ServiceParams, change: Change) -> bool:
         return change.path.endswith("(command)")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from preflight.errors import ModuleError, Reason
+from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from tests.support.modules import Workbench
 from tests.support.stub_programs import first_on_path, write_program
 
@@ -14,8 +15,8 @@ def report_state(tmp_path, monkeypatch):
     """Return a function that makes ``systemctl`` report a fixed state and ignore all commands."""
     first_on_path(tmp_path, monkeypatch)
 
-    def report(active, enabled):
-        properties = f"Id=web LoadState=loaded ActiveState={active} UnitFileState={enabled}"
+    def report(active, enabled, load="loaded"):
+        properties = f"Id=web.service LoadState={load} ActiveState={active} UnitFileState={enabled}"
         write_program(tmp_path / "systemctl", f"[ $1 != show ] || printf '%s\\n' {properties}")
 
     return report
@@ -123,6 +124,20 @@ async def test_restarted_always_needs_a_change(
         current,
         "restarted" if current == "active" else "active",
     )
+
+
+async def test_stopping_a_missing_unit_warns_unless_the_playbook_explains_it(bench, report_state):
+    report_state("inactive", "", "not-found")
+    warnings = []
+    bench.change_context(on_warning=warnings.append)
+    removal = Effects(on_path("deletes", "/etc/systemd/system/web.service"))
+    for planned in (list, lambda: [removal]):
+        bench.change_context(planned_effects=planned)
+        assert not (await bench.check("service", name="web", state="stopped")).needs_change
+        assert warnings == ["there is no service web to switch off: is the name right?"]
+    bench.change_context(unapplied=[CHANGES_ANYTHING])
+    with pytest.raises(ModuleError, match="not found"):  # which a dry run shows as waiting
+        await bench.check("service", name="web", state="stopped")
 
 
 async def test_requires_running_systemd(bench: Workbench, report_state) -> None:
