@@ -339,14 +339,14 @@ def _left_out(state: PackageState) -> str:
 
 
 def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Change]:
-    words = {True: "held", False: "not held"}
     changes: list[Change] = []
     for package in params.entries:
         if package.hold and state.manager != "apt":
             raise invalid(f"hold needs apt: run dnf versionlock add {package.name} with 'shell'")
         if package.hold is not None:
-            before = words[package.name in state.held]
-            changes += changed(f"{package.name} (hold)", before, words[package.hold])
+            before = "held" if package.name in state.held else "not held"
+            after = "held" if package.hold else "not held"
+            changes += changed(f"{package.name} (hold)", before, after)
     return changes
 
 

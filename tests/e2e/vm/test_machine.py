@@ -98,7 +98,7 @@ def test_pin_hold_and_virtual_package_agree_with_apt(vm, project):
         dpkg --force-hold --purge lab-hello lab-other
     """)
     assert report.startswith("ii 1.0,hi 2.0,")
-    assert "selecting 'openssh-server'" in report
+    assert "openssh-server is already the newest version" in report
     assert "Inst lab-hello [1.0] (2.0" in report  # so it was the pin that kept it
 
 
