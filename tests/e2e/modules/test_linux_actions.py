@@ -553,6 +553,10 @@ def test_git_sync_follows_submodules(kiosk):
     inputs = {"repo": repo, "dest": dest}
     kiosk.converge("linux-git-sync", {**inputs, "submodules": False})
     assert not read_files(dest / "a theme")
+    away = theme.rename(kiosk.folder / "away")
+    kiosk.write("linux-git-sync", inputs)
+    assert "a theme is empty" in kiosk.preflight("apply", 0)
+    away.rename(theme)
     kiosk.converge("linux-git-sync", inputs)
     assert read_files(dest / "a theme/font") == {"page": "font"}
     commit_files(theme, page="2")

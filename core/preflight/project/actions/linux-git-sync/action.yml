@@ -221,7 +221,12 @@ tasks:
                 continue
               fi
               # As in "git submodule", a URL that a repository names may not use every protocol.
-              (export GIT_PROTOCOL_FROM_USER=0; SYNC_REPO=$url SYNC_DEST=$folder wanted=$commit; visit "$1") </dev/null
+              export GIT_PROTOCOL_FROM_USER=0
+              if [ ! -e "$folder/.git" ] && ! git ls-remote -- "$url" HEAD >/dev/null 2>&1 </dev/null; then
+                warn "the submodule $folder is empty, because its repository cannot be read: check its URL and access, or set submodules: false"
+                continue
+              fi
+              (SYNC_REPO=$url SYNC_DEST=$folder wanted=$commit; visit "$1") </dev/null
               case $? in
                 0) ;;
                 1) exit 1 ;;
