@@ -2,7 +2,8 @@
 # Build a Debian disk image for the tests in tests/e2e/vm. Run it as root on Debian.
 #
 #   tests/labs/vm.sh            the "vm" lab: systemd and OpenSSH
-#   tests/labs/vm.sh desktop    the "vm-desktop" lab: also LightDM, Xfce, sway and Chromium
+#   tests/labs/vm.sh desktop    the "vm-desktop" lab: also LightDM, Xfce, sway, Chromium,
+#                               NetworkManager and PipeWire
 set -euo pipefail
 
 packages=(
@@ -20,7 +21,8 @@ case ${1:-} in
       linux-image-amd64 lightdm lightdm-gtk-greeter xserver-xorg-core xserver-xorg-input-libinput
       xserver-xorg-video-fbdev x11-xserver-utils x11-apps xfce4-session xfwm4 xfdesktop4
       xfce4-panel chromium fonts-dejavu-core gnome-keyring unclutter-xfixes sway wlr-randr mpv
-      wmctrl
+      wmctrl network-manager wpasupplicant iw dnsmasq-base systemd-timesyncd pipewire-pulse
+      wireplumber pulseaudio-utils
     )
     ;;
   *)
@@ -80,6 +82,13 @@ configure() {
   echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/admin"
 }
 
+# Leave the network and the clock alone until a test enables these services. chrony is that test's
+# time server. It is only unpacked, because its package conflicts with systemd-timesyncd.
+configure_desktop() {
+  chroot "$root" systemctl --quiet disable NetworkManager wpa_supplicant systemd-timesyncd
+  (cd "$root/tmp" && apt-get download -qq chrony && dpkg -x chrony_*.deb "$root/opt/chrony")
+}
+
 # Make /srv/apt the only package source. It offers lab-hello and lab-other, each in versions 1.0 and
 # 2.0. Their maintainer scripts source /run/lab-hook.<script> if it exists, so a test can pause them.
 create_repository() {
@@ -123,6 +132,7 @@ rm -rf --one-file-system "$lab"
 mkdir -p "$lab"
 bootstrap
 configure
+[ "$name" = vm ] || configure_desktop
 create_repository
 create_image
 python3 -I "$driver" "$lab"

@@ -36,6 +36,7 @@ class VirtualMachine:
         self._folder = folder
         self._resume = resume
         self._clock_offset_s = 0.0
+        self._address = ""  # QEMU's default, 10.0.2.15
         with socket.create_server(("127.0.0.1", 0)) as listener:
             self.port = listener.getsockname()[1]
 
@@ -89,12 +90,23 @@ class VirtualMachine:
         """Set the guest's clock, also for later boots, to a time that ``date`` understands."""
         self._clock_offset_s = int(self.run(f"date -s {shlex.quote(moment)} +%s")) - time.time()
 
-    def cut_power(self) -> None:
-        """Restart the guest, losing all data not yet written to disk, and wait for the boot."""
+    def cut_power(self, returns_at: str = "") -> None:
+        """Restart the guest, losing all data not yet written to disk, and wait for the boot.
+
+        ``returns_at`` is its address after the boot, if that is another one.
+        """
         boot_id = "cat /proc/sys/kernel/random/boot_id"
         previous = self.run(boot_id)
+        self._address = returns_at or self._address
         self._qmp("quit")
         self.wait_for(f'[ "$({boot_id})" != {previous} ] && [ ! -e /run/nologin ]')
+
+    def forward_to(self, address: str) -> None:
+        """Lead ``port`` to another address of the guest, in 10.0.2.0/24, also for later boots."""
+        self._address = address
+        self._ssh("", "-O", "exit")
+        for line in (f"remove tcp:127.0.0.1:{self.port}", f"add {self._forwarding()}"):
+            self._qmp("human-monitor-command", **{"command-line": f"hostfwd_{line}"})
 
     def screenshot(self, path: Path) -> None:
         """Save the screen as a ``.png`` or ``.ppm`` file."""
@@ -121,6 +133,9 @@ class VirtualMachine:
                 return
             resume = False
 
+    def _forwarding(self) -> str:
+        return f"tcp:127.0.0.1:{self.port}-{self._address}:22"
+
     def _command(self, resume: bool) -> list[str]:
         desktop = self._lab.name == "vm-desktop"
         clock = time.gmtime(time.time() + self._clock_offset_s)
@@ -136,7 +151,7 @@ class VirtualMachine:
             "append": _KERNEL_ARGUMENTS,
             "drive": f"file={self._folder}/overlay.qcow2,if=virtio,cache=unsafe",
             "device": "virtio-rng-pci",
-            "nic": f"user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:{self.port}-:22",
+            "nic": f"user,model=virtio-net-pci,restrict=on,hostfwd={self._forwarding()}",
             "serial": f"file:{self._folder}/console.log",
             "qmp": f"unix:{self._sockets.name}/qmp,server=on,wait=off",
             "action": "reboot=shutdown",
@@ -147,6 +162,8 @@ class VirtualMachine:
         command = ["setpriv", "--pdeathsig", "KILL", "qemu-system-x86_64", "-nodefaults"]
         for name, value in options.items():
             command += [f"-{name}", str(value)]
+        if desktop:  # two sound cards, so that there is an output to choose
+            command += ["-audio", "none,model=hda,id=silent", "-device", "AC97,audiodev=silent"]
         return command
 
     def _qmp(self, command: str, **arguments: object) -> dict:

@@ -1,0 +1,199 @@
+"""Run the Linux recipes of the guide "Network, sound and display", as they are printed."""
+
+import json
+import shutil
+
+import pytest
+import yaml
+from PIL import Image
+
+from tests.support.command import RunningCommand
+from tests.support.example import store_secrets
+from tests.support.labs import require_lab
+from tests.support.pages import ROOT, blocks
+from tests.support.qemu import TIMEOUT_S, VirtualMachine
+from tests.support.vm import DESKTOP_VM, VmProject, connection
+
+pytestmark = DESKTOP_VM
+
+GUIDE = "docs/guides/network-sound-display.md"
+ROUTER, LEASED, RIGHT, WRONG = "10.0.2.2", "10.0.2.15", "10.0.2.51", "10.9.9.9"
+PASSWORD = r" rosebud\n; #$x"
+ACCESS_POINT = f"""
+    modprobe mac80211_hwsim
+    ip netns add router
+    iw phy phy1 set netns name router
+    ip -n router address add 10.0.3.1/24 dev wlan1
+    printf '%s\\n' 'network={{' 'ssid="Museum Staff"' mode=2 frequency=2412 key_mgmt=WPA-PSK \
+        proto=RSN pairwise=CCMP 'psk="{PASSWORD}"' '}}' >/root/router.conf
+    ip netns exec router wpa_supplicant -B -i wlan1 -c /root/router.conf
+    ip netns exec router dnsmasq --port=0 --no-ping --dhcp-range=10.0.3.7,10.0.3.7
+"""
+
+
+@pytest.fixture
+def machine(tmp_path):
+    with VirtualMachine(require_lab("vm-desktop"), tmp_path) as machine:
+        yield machine
+
+
+@pytest.fixture
+def project(machine, tmp_path):
+    project = VmProject(tmp_path, machine)
+    shutil.copytree(ROOT / "docs/example/actions", tmp_path / "actions")
+    secrets = {"wifi": PASSWORD, "typo": "not the password", "tunnel-key": machine.key.read_text()}
+    configure(project, secrets=store_secrets(tmp_path, secrets))
+    return project
+
+
+def configure(project, **settings):
+    path = project.folder / "preflight.yml"
+    path.write_text(json.dumps(json.loads(path.read_text()) | settings))
+
+
+def recipe(name, **inputs):
+    """Return the tasks of the block whose first task has this name, with other inputs for it."""
+    (text,) = (text for text in blocks(GUIDE, "yaml") if text.startswith(f"- name: {name}\n"))
+    tasks = yaml.safe_load(text.replace("192.0.2.1", ROUTER))
+    if inputs:
+        tasks[0]["with"] |= inputs
+    return tasks
+
+
+def execute(project, *args):
+    with RunningCommand(project.folder, ["exec", *args]) as command:
+        outcome = command.end()
+    assert outcome.code == 0, outcome.out + outcome.err
+    return outcome.out
+
+
+def use_network_manager(machine):
+    """Get an address by DHCP. The desktop and its sound would only slow down each boot."""
+    machine.run("""
+        systemctl mask --no-reload --now systemd-networkd.socket systemd-networkd lightdm
+        systemctl mask --global pipewire.service pipewire-pulse.service wireplumber.service
+        systemctl enable --no-reload --now NetworkManager
+        nmcli connection add type ethernet ifname eth0 con-name original
+        nmcli connection up original
+        sync
+    """)
+
+
+def wait_for_trial(machine, interface):
+    unit = f"network-trial-{interface}"
+    machine.wait_for(f"[ -e /run/{unit}/active ] || [ ! -e /run/{unit} ]")
+    machine.run(f"journalctl -u {unit} -u NetworkManager -n 40; [ -e /run/{unit}/active ]")
+
+
+def addresses(machine, interface):
+    return machine.run(f"ip -4 -brief address show {interface}").split()[2:]
+
+
+def assert_wrong_address_is_undone(machine, project, former):
+    since = machine.run("date +@%s")
+    project.write(*recipe("Address", undo_after=5))
+    project.run("apply", "-e", f"ip={WRONG}")
+    machine.forward_to(former)
+    machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
+    journal = machine.run(f"journalctl -u network-trial-eth0 --since {since}")
+    assert journal.count("successfully activated") == 2, journal
+    assert addresses(machine, "eth0") == [f"{former}/24"]
+
+
+def test_an_address_stays_only_after_a_second_apply(machine, project):
+    use_network_manager(machine)
+    configure(project, vars={"ip": RIGHT})
+    project.write(*recipe("Address"))
+    assert "Try the settings" in project.run("check")
+    assert_wrong_address_is_undone(machine, project, LEASED)
+
+    def try_right_address():
+        project.write(*recipe("Address"))
+        assert "apply again within 300 s" in project.run("apply")
+        machine.forward_to(RIGHT)
+        wait_for_trial(machine, "eth0")
+
+    try_right_address()
+    machine.run("sync")
+    machine.cut_power(returns_at=LEASED)
+    assert addresses(machine, "eth0") == [f"{LEASED}/24"]
+
+    try_right_address()
+    project.converge(*recipe("Address"))
+    machine.run("[ ! -e /run/network-trial-eth0 ]")
+    machine.cut_power()
+    assert addresses(machine, "eth0") == [f"{RIGHT}/24"]
+    assert machine.run("nmcli -g IP4.GATEWAY,IP4.DNS device show eth0").split() == [ROUTER] * 2
+    project.run("check", "--exit-code")
+    assert_wrong_address_is_undone(machine, project, RIGHT)
+
+
+def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
+    machine.run(ACCESS_POINT)
+    use_network_manager(machine)
+    machine.wait_for("nmcli device wifi list | grep Museum")
+    project.write(*recipe("Wi-Fi"))
+    output = project.run("check", "-v") + project.run("apply", "-v")
+    wait_for_trial(machine, "wlan0")
+    copies = "grep -rlsD skip rosebud /etc /run /tmp /var/log /home | xargs stat -c %U:%a | sort -u"
+    assert machine.run(copies) == "root:600"
+    output += project.converge(*recipe("Wi-Fi"))
+    assert machine.run(copies) == "root:600"
+
+    project.write(*recipe("Wi-Fi", password="secret:typo"))
+    output += project.run("apply", "-v")
+    machine.wait_for("[ ! -e /run/network-trial-wlan0 ]")
+    assert addresses(machine, "wlan0") == ["10.0.3.7/24"]
+    assert "rosebud" not in output + machine.run("journalctl")
+
+
+def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tmp_path):
+    (restrictions,) = blocks(GUIDE, "text")
+    machine.run(f"useradd tunnel; echo '{restrictions}' >>/etc/ssh/sshd_config")
+    project.converge(
+        {"user": {"name": "kiosk"}},
+        {"uses": "preflight/linux-autologin", "with": {"username": "kiosk", "session": "xfce"}},
+    )
+    machine.run("systemctl restart ssh lightdm")
+    as_kiosk = "setpriv --reuid kiosk --reset-env env XDG_RUNTIME_DIR=/run/user/$(id -u kiosk)"
+    pactl = f"{as_kiosk} pactl"
+    signed_in = f"pgrep xfdesktop && [ $({pactl} list short sinks | grep -c alsa) = 2 ]"
+    machine.wait_for(signed_in)
+    other = machine.run(f"{pactl} list short sinks | cut -f2 | grep -v $({pactl} get-default-sink)")
+    variables = {
+        "time_servers": ["127.0.0.1"],
+        "sound_output": other,
+        "volume": 63,
+        "screen_output": "Virtual-1",
+        "gate": "127.0.0.1",
+        "tunnel_port": 2201,
+    }
+    configure(project, vars=variables)
+    names = ("Time servers", "Sound tools", "Tunnel key", "Resolution")
+    tasks = [task for name in names for task in recipe(name)]
+    tasks[-1]["reboot"]["timeout"] = TIMEOUT_S
+    project.write(*tasks)
+    project.run("check")
+    project.run("apply")
+
+    machine.run("/opt/chrony/usr/sbin/chronyd -x -u root 'local stratum 3' 'allow 127.0.0.1'")
+    machine.wait_for(signed_in)
+    project.run("check", "--exit-code")
+    assert machine.run(f"{pactl} get-default-sink") == other
+    assert " 63%" in machine.run(f"{pactl} get-sink-volume {other}")
+    machine.screenshot(tmp_path / "screen.png")
+    with Image.open(tmp_path / "screen.png") as screen:
+        assert screen.size == (1920, 1080)
+
+    project.write(
+        {"become": {"user": "kiosk"}, "shell": {"script": "systemctl --user is-active pipewire"}}
+    )
+    project.run("apply")
+    gate = {"name": "gate", **connection(machine)}
+    remote = gate | {"name": "remote", "port": 2201, "jump": "gate"}
+    configure(project, inventory={"hosts": [gate, remote]})
+    script = "pactl get-default-sink && xrandr | grep current"
+    output = execute(project, "-t", "remote", "--become-user", "kiosk", "--", script)
+    assert other in output
+    assert "current 1920 x 1080" in output
+    machine.wait_for("timedatectl timesync-status | grep 'Stratum: 3'")
