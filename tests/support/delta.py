@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.support.transfer import staging
-from preflight.modules.support.transfer.delta import bases, blocks, patches, sender
+from preflight.modules.support.transfer.delta import bases, patches, posix, sender
 from tests.support.folders import read_tree, write_tree
 
 _SIZE = 600_000
@@ -111,7 +111,7 @@ async def check_scenario(bench, scenario: Scenario, dest: Path, dest_on_target: 
         patch.setattr(staging, "WORTHWHILE_BYTES", 100_000)
         patch.setattr(staging, "_MAX_PAUSE_S", 0)
         patch.setattr(sender, "_outruns_compression", lambda *_: False)
-        patch.setattr(blocks, "MIN_BLOCK_BYTES", _LARGEST_CHUNK // 2)
+        patch.setattr(posix, "COARSE_BLOCK_BYTES", _LARGEST_CHUNK // 2)
         if scenario.is_seeded:
             write_tree(dest, {name: old})
         else:

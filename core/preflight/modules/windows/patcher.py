@@ -10,6 +10,7 @@ import msgspec
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.support.transfer.delta.patcher import (
+    DIGEST_CHARS,
     HEAD_BYTES,
     STORE_BYTES,
     Blocks,
@@ -47,6 +48,7 @@ class WindowsPatcher:
             "paths": paths,
             "blocks": count,
             "head_bytes": HEAD_BYTES,
+            "digest_bytes": DIGEST_CHARS // 2,
             "with_digests": with_digests,
         }
         return (await run_check("blocks", query, _Divided, self._ctx)).files

@@ -89,17 +89,20 @@ async def test_films_are_sent_once_and_not_processed(deploy, stores):
     assert not (stores / "delta").exists()
 
 
-async def test_a_film_is_searched_once_and_only_if_it_resembles_the_old(deploy, monkeypatch):
+async def test_a_film_is_searched_once_and_only_if_it_resembles_the_old(
+    deploy, tmp_path, monkeypatch
+):
     searches, film = record_calls(monkeypatch, blocks, "compare_blocks"), os.urandom(5 * MB)
+    frames = [film[start : start + 100_000] for start in range(0, len(film), 100_000)]
     for to in "ab":
-        await deploy({"a.mp4": film}, to)
-        assert await deploy({"a.mp4": film[:500] + b"a title" + film[500:]}, to) < 140_000
+        write_tree(tmp_path / to, {"a.mp4": film})
+        assert await deploy({"a.mp4": b"a sound".join(frames)}, to) < 220_000
     assert await deploy({"a.mp4": film[:500] + film[:499:-1]}, "a") == len(film)
     assert len(searches) == 1
 
 
 async def test_repetitive_content_is_searched_in_linear_time(deploy, tmp_path, monkeypatch):
-    write_tree(tmp_path / "dest", {"a.pak": (bytes(99_999) + b"1") * 20})
+    write_tree(tmp_path / "dest", {"a.pak": (bytes(3999) + b"1") * 500})
     hashed = record_calls(monkeypatch, blocks._Search, "_digest")
     await deploy({"a.pak": bytes(2 * MB)})
     assert 0 < len(hashed) < 20
@@ -149,9 +152,12 @@ async def test_a_check_of_file_counts_only_what_crosses_the_line(tmp_path):
             assert (await bench.check("file", **task)).to_send_bytes == size
 
 
-async def test_smaller_files_of_a_large_transfer_are_patched_if_they_compress(deploy, stores):
-    await deploy({f"{n}.bin": os.urandom(MB) for n in range(2)})
+async def test_smaller_files_of_a_large_transfer_are_patched(deploy, stores):
+    files = {f"{n}.bin": os.urandom(600_000) for n in range(2)}
+    await deploy(files)
     assert not (stores / "chunks").exists()
+    assert await deploy({name: data + b"!" for name, data in files.items()}) < 1000
+    assert await deploy({"0.bin": files["0.bin"] + b"?"}) > 600_000
     files = {f"{n}.dll": mixed_bytes(random.Random(n), 200_000) for n in range(6)}
     await deploy(files)
     shutil.rmtree(stores / "delta")

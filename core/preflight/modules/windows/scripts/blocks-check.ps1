@@ -1,21 +1,12 @@
-# Divide each file into equal blocks, and report their first bytes and, if asked, their SHA-256.
+# Divide each file into equal blocks, and report their first bytes and, if asked, their digests.
 # A file that cannot be read has no blocks.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 
 $buffer = [byte[]]::new(1048576)
+$hash = [Security.Cryptography.SHA256CryptoServiceProvider]::new()
 
-function Get-Digest([IO.Stream]$Stream, [long]$Left) {
-    $hash = [Security.Cryptography.SHA256CryptoServiceProvider]::new()
-    do {
-        $count = $Stream.Read($buffer, 0, [int][Math]::Min([long]$Left, $buffer.LongLength))
-        $Left -= $hash.TransformBlock($buffer, 0, $count, $buffer, 0)
-    } while ($count -and $Left)
-    $null = $hash.TransformFinalBlock($buffer, 0, 0)
-    [BitConverter]::ToString($hash.Hash).Replace('-', '').ToLowerInvariant()
-    $hash.Dispose()
-}
-
+# The loop calls no function, since that would take longer than hashing a small block.
 function Read-Blocks([string]$Path) {
     $heads = New-Object 'Collections.Generic.List[string]'
     $digests = New-Object 'Collections.Generic.List[string]'
@@ -28,7 +19,15 @@ function Read-Blocks([string]$Path) {
             $heads.Add([Convert]::ToBase64String($buffer, 0, $count))
             if ($Params.with_digests) {
                 $stream.Position = $size * $number
-                $digests.Add((Get-Digest $stream $size))
+                $left = $size
+                $hash.Initialize()
+                do {
+                    $count = $stream.Read($buffer, 0, [int][Math]::Min([long]$left, $buffer.LongLength))
+                    $left -= $hash.TransformBlock($buffer, 0, $count, $buffer, 0)
+                } while ($count -and $left)
+                $null = $hash.TransformFinalBlock($buffer, 0, 0)
+                $digest = [BitConverter]::ToString($hash.Hash, 0, [int]$Params.digest_bytes)
+                $digests.Add($digest.Replace('-', '').ToLowerInvariant())
             }
         }
         @{ size = $size; heads = $heads.ToArray(); digests = $digests.ToArray() }
@@ -46,4 +45,5 @@ $files = foreach ($path in $Params.paths) {
         @{ size = 0 }
     }
 }
+$hash.Dispose()
 Send-PreflightResult @{ files = @($files) }

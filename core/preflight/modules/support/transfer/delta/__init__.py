@@ -9,9 +9,10 @@ An update chooses for each file what it can be built from (``bases.py``). The sa
 another name is copied. Otherwise two lists give the ranges that the old file has, and the rest is
 new. A file without an old version is all new, and takes this path only if it compresses.
 
-An old file has no list if it came another way, or if it is a film, which rarely changes in part.
+An old file has no list if it came another way, or if it rarely changes in part, as a film does.
 If a few samples of it occur in the new file, the target reports checksums of fixed blocks, and the
-controller searches for those (``blocks.py``). That is coarser, and more work for the target.
+controller searches for those (``blocks.py``). That is more work for both. It happens even on a fast
+line, since only the first upload shows the speed.
 
 The ranges of all files are divided into *patches* of bounded size (``patches.py``). A patch's new
 bytes form its *payload*, which is compressed and uploaded like any staged file. The target then

@@ -18,9 +18,10 @@ WORTHWHILE_BYTES = 1024 * 1024
 """To save less than this is not worth further round trips."""
 
 LISTED_BYTES = 128 * 1024
-"""No smaller file has a chunk list."""
+"""No smaller file has a chunk list, or is built from an old version."""
 
 _SEARCHED_MEDIA_BYTES = 4 * 1024 * 1024
+_SEARCHED_SMALLER_FILES = 250  # each costs a round trip
 _VERSION = re.compile(r"[0-9a-f]{7,}|[0-9.]+")  # a hash or a number
 
 # These are compressed already, and change throughout when they are exported again.
@@ -62,9 +63,16 @@ def is_worth_patching(name: str, size: int) -> bool:
     return size >= WORTHWHILE_BYTES and not is_media(name)
 
 
-def is_worth_searching(file: NewFile) -> bool:
-    """Return whether to look for the blocks of an old version that has no chunk list."""
-    return file.part.size >= (_SEARCHED_MEDIA_BYTES if file.is_media else WORTHWHILE_BYTES)
+def worth_searching(files: Sequence[NewFile], old: OldFiles) -> list[NewFile]:
+    """Return the files in which to look for the blocks of an old version that has no chunk list."""
+    candidates = [
+        file
+        for file in sorted(files, key=lambda file: -file.part.size)
+        if file.part.size >= (_SEARCHED_MEDIA_BYTES if file.is_media else LISTED_BYTES)
+    ]
+    replacing = list(old_versions(candidates, old))
+    large = sum(file.part.size >= WORTHWHILE_BYTES for file in replacing)
+    return replacing[: large + _SEARCHED_SMALLER_FILES] if is_worthwhile(files) else []
 
 
 def is_worthwhile(files: Sequence[NewFile]) -> bool:

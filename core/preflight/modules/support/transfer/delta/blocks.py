@@ -2,10 +2,11 @@
 
 A target has no tool for a rolling checksum. So it divides the old file into equal blocks, and
 reports the *head* of each, which is its first bytes, and its checksum. A head shows where a block
-may be in the new file, and the checksum confirms it. Each block costs a POSIX target three
-processes, so blocks are far larger than chunks.
+may be in the new file, and the checksum confirms it. Changes in programs and the sound in
+films lie a few kilobytes apart, so blocks are small. Their number is limited, which bounds the
+report and the index, so those of a large file are larger.
 
-The search looks up one short *key* for every ``_STRIDE`` bytes of the new file. A head is long
+The search cuts the new file into short *keys*, and looks up each of them. A head is long
 enough to contain such a key wherever it lies, so the index has its keys at every alignment.
 
 The functions that read a file block, and raise ``OSError``.
@@ -14,29 +15,31 @@ The functions that read a file block, and raise ``OSError``.
 from __future__ import annotations
 
 import hashlib
+import struct
 from collections import Counter
 from collections.abc import Iterator
+from itertools import compress, count
 from typing import BinaryIO
 
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.delta.chunks import Range
-from preflight.modules.support.transfer.delta.patcher import HEAD_BYTES, Blocks
+from preflight.modules.support.transfer.delta.patcher import DIGEST_CHARS, HEAD_BYTES, Blocks
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
 
 SAMPLE_BLOCKS = 9
-MIN_BLOCK_BYTES = 128 * 1024
 
-_MAX_BLOCKS = 1024
+_MIN_BLOCK_BYTES = 4096
+_MAX_BLOCKS = 8192
 _NEAR_BYTES = 4 * 1024 * 1024
-_KEY_BYTES = 32
-_STRIDE = HEAD_BYTES - _KEY_BYTES
-_READ_BYTES = 4096 * _STRIDE
+_KEY_BYTES = HEAD_BYTES // 2
+_SCAN_BYTES = 8192  # little, since the rest is wasted once a block is found
+_READ_BYTES = 256 * 1024
 _MAX_MISSES = 3  # of one head, so that repetitive content takes linear time too
 
 
 def block_count(file_bytes: int) -> int:
-    return max(1, min(file_bytes // MIN_BLOCK_BYTES, _MAX_BLOCKS))
+    return max(1, min(file_bytes // _MIN_BLOCK_BYTES, _MAX_BLOCKS))
 
 
 def resembles(new: Part, sample: Blocks) -> bool:
@@ -80,7 +83,7 @@ class _Search:
         self._index = {
             head[offset : offset + _KEY_BYTES]: (head, offset)
             for head in old.heads
-            for offset in reversed(range(_STRIDE))
+            for offset in reversed(range(_KEY_BYTES))
         }
 
     def next_run(self, done: int) -> tuple[int, Range] | None:
@@ -110,20 +113,21 @@ class _Search:
 
     def _heads(self, done: int) -> Iterator[tuple[int, bytes]]:
         """Yield the heads from ``done`` on, with their places. Reads overlap, to split none."""
-        for base in range(done, self._size, _READ_BYTES):
-            data = self._read(base, _READ_BYTES + 2 * HEAD_BYTES)
-            for position in range(0, len(data), _STRIDE):
-                if found := self._index.get(data[position : position + _KEY_BYTES]):
-                    head, start = found[0], position - found[1]
-                    is_whole = start >= 0 and data.startswith(head, start)
-                    if is_whole and self._misses[head] < _MAX_MISSES:
-                        yield base + start, head
+        for base in range(done, self._size, _SCAN_BYTES):
+            data = self._read(base, _SCAN_BYTES + HEAD_BYTES)
+            keys = struct.unpack_from(f"{_KEY_BYTES}s" * (len(data) // _KEY_BYTES), data)
+            for number in compress(count(), map(self._index.get, keys)):
+                head, offset = self._index[keys[number]]
+                start = number * _KEY_BYTES - offset
+                is_whole = start >= 0 and data.startswith(head, start)
+                if is_whole and self._misses[head] < _MAX_MISSES:
+                    yield base + start, head
 
     def _digest(self, start: int) -> str:
         digest, end = hashlib.sha256(), min(start + self._old.size, self._size)
         for position in range(start, end, _READ_BYTES):
             digest.update(self._read(position, min(_READ_BYTES, end - position)))
-        return digest.hexdigest()
+        return digest.hexdigest()[:DIGEST_CHARS]
 
     def _read(self, start: int, size: int) -> bytes:
         stop_if_cancelled()

@@ -16,12 +16,15 @@ STORE_BYTES = 64 * 1024 * 1024
 BLOCK_BYTES = 4096
 """Even a short list takes a block of the disk."""
 
-HEAD_BYTES = 96
+HEAD_BYTES = 32
 """How much a target reports of the start of each block of an old file."""
+
+DIGEST_CHARS = 12
+"""How much it reports of each block's SHA-256. That of the whole file exposes a collision."""
 
 
 class Blocks(msgspec.Struct):
-    """The first bytes and the SHA-256 of a file's blocks, which all have this ``size``."""
+    """The first bytes and the digests of a file's blocks, which all have this ``size``."""
 
     size: int
     heads: list[bytes] = []
@@ -60,6 +63,7 @@ class Patcher(Protocol):
         """Divide each file into ``count`` blocks, and ignore the remainder.
 
         A file has no blocks if it is unreadable, or if they would be shorter than their heads.
+        A target for which digests are costly may make fewer blocks.
         """
         ...
 

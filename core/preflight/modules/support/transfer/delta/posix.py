@@ -11,6 +11,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.modules.support.script_output import expect
 from preflight.modules.support.transfer.delta.patcher import (
     BLOCK_BYTES,
+    DIGEST_CHARS,
     HEAD_BYTES,
     STORE_BYTES,
     Blocks,
@@ -48,20 +49,52 @@ LC_ALL=C ls -lnt | while read -r _ _ _ _ size rest; do
 done
 """
 
+COARSE_BLOCK_BYTES = 128 * 1024
+"""The least size of a block on a target without ``split``, where each costs three processes."""
+
+_MAX_COARSE_BLOCKS = 1024
+_BATCH_BLOCKS = 512  # split has 676 names
+_BATCH_BYTES = 16 * 1024 * 1024
+
+# For each file, this prints a line of numbers, and then the heads and digests of batch after batch.
+# A batch is split into temporary files, in memory if possible, so that one process hashes them all.
 # The last dd joins the output, since each write would become a network packet.
 _BLOCKS = rf"""{SUM}
 part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
+least() {{ echo $(($1 < $2 ? $1 : $2)); }}
+(
+work=
+if [ $with_digests = 1 ] && split /dev/null && head -qc1 /dev/null && cut -c1 /dev/null; then
+  trap 'rm -rf "$work"' EXIT
+  trap exit HUP INT PIPE TERM
+  work=$(mktemp -d /dev/shm/preflight.XXXXXX || mktemp -d)
+fi
 for old; do
-  [ -f "$old" ] && [ -r "$old" ] && size=$(stat -L -c %s "$old") || size=0
-  size=$((size / count)) number=0
-  echo $size
-  if [ $with_digests = 1 ] && [ $size -gt 1000000 ]; then{FAST_SUM}fi
-  while [ $size -ge {HEAD_BYTES} ] && [ $number -lt $count ]; do
-    part {HEAD_BYTES}
-    [ $with_digests = 0 ] || part $size | $sum
-    number=$((number + 1))
+  [ -f "$old" ] && [ -r "$old" ] && length=$(stat -L -c %s "$old") || length=0
+  count=$wanted batch=1 number=0
+  if [ "$work" ]; then
+    batch=$(least $(({_BATCH_BYTES} / (length / count + 1) + 1)) {_BATCH_BLOCKS})
+  elif [ $with_digests = 1 ]; then
+    count=$(least $((length / coarse + 1)) {_MAX_COARSE_BLOCKS})
+  fi
+  size=$((length / count))
+  [ $size -ge {HEAD_BYTES} ] || count=0
+  echo $size $count $batch
+  if [ $with_digests = 1 ] && [ $((batch * size)) -gt 1000000 ]; then{FAST_SUM}fi
+  while [ $number -lt $count ]; do
+    if [ "$work" ]; then
+      part $(($(least $batch $((count - number))) * size)) | (
+        cd "$work" && split -b $size && head -qc{HEAD_BYTES} x?? &&
+          $sum x?? | cut -c1-{DIGEST_CHARS} && rm -f x??
+      ) || exit
+    else
+      part {HEAD_BYTES}
+      [ $with_digests = 0 ] || part $size | $sum
+    fi
+    number=$((number + batch))
   done
-done 2>/dev/null | dd obs=16384
+done
+) 2>/dev/null | dd obs=16384
 """
 
 _PATCH = rf"""
@@ -83,11 +116,11 @@ class PosixPatcher:
         return Survey(b"dd" in tools, b"gzip" in tools, lists)
 
     async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
-        variables = f"count={count} with_digests={with_digests:d}"
+        variables = f"wanted={count} coarse={COARSE_BLOCK_BYTES} with_digests={with_digests:d}"
         script = f"{variables}; set -- {' '.join(map(quote, paths))}{_BLOCKS}"
         output = io.BytesIO((await self._ctx.exec(script, keep_bytes=STORE_BYTES)).stdout)
         try:
-            return [_parse_blocks(output, count, with_digests=with_digests) for _ in paths]
+            return [_parse_blocks(output, with_digests=with_digests) for _ in paths]
         except ValueError as exc:
             raise ModuleError("the report on the old files is incomplete") from exc
 
@@ -121,10 +154,15 @@ class PosixPatcher:
         expect(result, "cannot store the chunk lists")
 
 
-def _parse_blocks(output: io.BytesIO, count: int, *, with_digests: bool) -> Blocks:
-    blocks = Blocks(int(output.readline()))
-    for _ in range(count if blocks.size >= HEAD_BYTES else 0):
-        blocks.heads.append(output.read(HEAD_BYTES))
+def _parse_blocks(output: io.BytesIO, *, with_digests: bool) -> Blocks:
+    """A report that breaks off gives the blocks before that place."""
+    size, count, batch = map(int, output.readline().split())
+    blocks = Blocks(size)
+    for first in range(0, count, batch):
+        heads = [output.read(HEAD_BYTES) for _ in range(min(batch, count - first))]
+        if len(heads[-1]) < HEAD_BYTES:
+            break
+        blocks.heads += heads
         if with_digests:
-            blocks.digests.append(output.readline()[:64].decode())
+            blocks.digests += [output.readline()[:DIGEST_CHARS].decode() for _ in heads]
     return blocks

@@ -185,7 +185,7 @@ class Sender:
 
     async def _recipes(self, files: Sequence[NewFile], *, uses_old: bool) -> list[Recipe]:
         listed = await run_in_thread(partial(self._lists.with_list, files)) if uses_old else []
-        large = [file for file in files if uses_old and bases.is_worth_searching(file)]
+        large = bases.worth_searching(files, self._old) if uses_old else []
         versions = bases.old_versions(list({*listed, *large}), self._old)
         compressible = set[NewFile]()
         if self._may_compress:
