@@ -119,6 +119,11 @@ from preflight.modules.support.transfer.deletion import (
 )
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
+from preflight.modules.support.transfer.listed_files import (
+    ListedFile,
+    expect_unwritten,
+    identity_of,
+)
 from preflight.modules.support.transfer.names import match_names
 from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.scratch import Scratch, shared_scratch
@@ -212,6 +217,7 @@ class Archive(NamedTuple):
     size: int
     on_target: bool
     encoding: str | None = None
+    listed: ListedFile | None = None  # if it is on the controller
 
 
 class ArchiveState(NamedTuple):
@@ -296,7 +302,10 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         assert state is not None
 
         async def stage(found: Comparison) -> Tree:
-            return await self._stage(params, state._replace(folder=found), ctx)
+            staged = await self._stage(params, state._replace(folder=found), ctx)
+            if state.archive.listed:  # the start of a tar file can pass for a whole one
+                await expect_unwritten([state.archive.listed])
+            return staged
 
         after, summary, revised = await update_folder(state.folder, stage, ctx)
         message = f"unpacked {state.archive.name} to {params.dest}: {summary}"
@@ -354,8 +363,10 @@ async def _locate(params: ArchiveParams, ctx: TaskContext) -> Archive:
     name = params.src or params.remote_src or ""
     if params.src is not None:
         with source_file("src", name, ctx) as path:
+            status = packed.stat(path)
             sha256 = await run_in_thread(partial(file_digest, path))
-            return Archive(name, str(path), sha256, packed.stat(path).st_size, on_target=False)
+            listed = ListedFile(str(path), identity_of(status), sha256)
+            return Archive(name, str(path), sha256, status.st_size, on_target=False, listed=listed)
     content = await remote_content(name, ctx)
     return Archive(name, content.remote_path, content.sha256, content.size, on_target=True)
 

@@ -184,7 +184,11 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
 
     def resumes(self, diff: Diff) -> bool:
         """Return whether the change can use the data of an interrupted transfer."""
-        return bool(diff.steps) and self.content is not None and self.content.is_staged
+        return bool(diff.steps) and self.content is not None and self.content.can_resume
+
+    def content_to_write(self, state: PathState) -> Content:
+        content = self.content or EMPTY
+        return msgspec.structs.replace(content, is_begun=content.can_resume and has_leftover(state))
 
     @property
     def has_private_source(self) -> bool:
@@ -208,7 +212,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         return msgspec.structs.replace(file, content=await _desired_content(file.params, ctx))
 
     async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
-        if file.content and file.content.is_staged:
+        if file.content and file.content.can_resume:
             return await reconnecting(partial(self.inspect_once, file), ctx)
         return await self.inspect_once(file, ctx)
 
@@ -367,7 +371,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         permissions: Permissions,
         ctx: TaskContext,
     ) -> Applied[PathState]:
-        path, content = file.path, file.content or EMPTY
+        path, content = file.path, file.content_to_write(state)
         if not file.resumes(diff):
             await remove_leftover(state, ctx)
         if file.params.ensure == "absent":

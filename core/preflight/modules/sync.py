@@ -71,9 +71,11 @@ from preflight.modules.support.transfer.deletion import (
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
 from preflight.modules.support.transfer.hashing import fill_digests
+from preflight.modules.support.transfer.listed_files import expect_unwritten
 from preflight.modules.support.transfer.names import match_names
 from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.source_folder import (
+    as_listed,
     linked_file,
     scan_source,
     unsupported_entry,
@@ -181,7 +183,10 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         async def stage(found: Comparison) -> Tree:
             folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
             files, old = found.plan.files, found.old_files
-            return await Staging(params.dest, folder, files, ctx, remote=remote, old=old).fill()
+            staged = await Staging(params.dest, folder, files, ctx, remote=remote, old=old).fill()
+            if not remote:
+                await expect_unwritten(as_listed(state.source, (part.source for part in files)))
+            return staged
 
         after, summary, revised = await update_folder(state.folder, stage, ctx)
         message = f"synced {params.dest}: {summary}"

@@ -12,12 +12,18 @@ from typing import BinaryIO, NamedTuple
 
 import msgspec
 
-from preflight.errors import ModuleError, Reason
+from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.interfaces.transfers import Compressible, Part
+from preflight.interfaces.transfers import CONNECTION_LOST, Compressible, Part
 from preflight.modules.support.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.modules.support.transfer.delta.bases import SMALL_BYTES
+from preflight.modules.support.transfer.listed_files import (
+    ListedFile,
+    expect_unwritten,
+    identity_of,
+)
+from preflight.modules.support.transfer.lost_scripts import LostScripts
 from preflight.modules.support.transfer.small_files import parts_to_gzip
 from preflight.modules.support.transfer.staging import upload_file
 from preflight.redaction import is_private_mode
@@ -26,7 +32,9 @@ from preflight.system import packed
 from preflight.system.threads import run_in_thread
 
 LARGE_BYTES = 4 * 1024 * 1024
-"""The size from which all uploads are resumable, and digests on the target are remembered."""
+"""The size from which all uploads are staged, and digests on the target are remembered."""
+
+_RESUMABLE_BYTES = 1024 * 1024
 
 
 class Content(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,12 +48,19 @@ class Content(msgspec.Struct, frozen=True, kw_only=True):
     executable: bool = False  # its source file is
     private: bool = False  # ordinary users cannot read its source file
     is_patched: bool = False  # it is worth building from its old version
+    is_begun: bool = False  # an earlier run has staged a part
+    listed: ListedFile | None = None  # its source on the controller
 
     @property
     def is_staged(self) -> bool:
         """Whether it goes through a staging folder, where an interrupted transfer can resume."""
         is_large = self.path is not None and self.size >= LARGE_BYTES
-        return is_large or self.is_patched or bool(self.remote_path)
+        return is_large or self.is_patched or self.is_begun or bool(self.remote_path)
+
+    @property
+    def can_resume(self) -> bool:
+        """Whether it is staged, at the latest once the connection has been lost."""
+        return self.is_staged or (self.path is not None and self.size >= _RESUMABLE_BYTES)
 
     def with_source_mode(self, mode: int) -> Content:
         """Return a copy that describes a source file with this mode."""
@@ -113,18 +128,42 @@ async def put_content(
     ``dest``, only what is new in a large file is sent.
     """
     if content.is_staged:
-        remote = bool(content.remote_path)
-        path, sha256 = content.remote_path or str(content.path), content.sha256
         try:
-            sent_bytes = await upload_file(
-                dest, path, content.size, sha256, ctx, mode=mode, remote=remote, old=old
-            )
+            return await _put_staged(dest, content, mode, ctx, old)
         except ModuleError as exc:
             # A plain upload needs fewer tools on the target.
-            if remote or exc.reason is not Reason.MISSING_PREREQUISITE:
+            if content.remote_path or exc.reason is not Reason.MISSING_PREREQUISITE:
                 raise
-        else:
-            return Written(sent_bytes=sent_bytes)
+    if content.is_staged or not content.can_resume:
+        return await _put_plain(dest, content, mode, ctx, then)
+    # Staging takes more round trips, which only a line that has failed is worth.
+    lost_scripts = LostScripts(ctx)
+    with lost_scripts.held():
+        try:
+            return await _put_plain(dest, content, mode, lost_scripts.ctx, then)
+        except PreflightError as exc:
+            if exc.reason not in CONNECTION_LOST:
+                raise
+        ctx.note("the connection was lost: reconnecting")
+        return await _put_staged(dest, content, mode, ctx, old)
+
+
+async def _put_staged(
+    dest: str, content: Content, mode: int | None, ctx: TaskContext, old: PathState | None
+) -> Written:
+    path, remote = content.remote_path or str(content.path), bool(content.remote_path)
+    size, sha256, listed = content.size, content.sha256, content.listed
+    sent_bytes = await upload_file(
+        dest, path, size, sha256, ctx, mode=mode, remote=remote, old=old, listed=listed
+    )
+    return Written(sent_bytes=sent_bytes)
+
+
+async def _put_plain(
+    dest: str, content: Content, mode: int | None, ctx: TaskContext, then: str
+) -> Written:
+    if (listed := content.listed) and (listed.is_fresh() or listed.is_touched()):
+        await expect_unwritten([listed])  # the transport notices later writes
     is_notable = ctx.is_remote and content.path is not None and content.size >= SMALL_BYTES
     try:
         if is_notable and await parts_to_gzip({Part("", str(content.path), content.size): dest}):
@@ -156,9 +195,10 @@ def _content_at(path: Path) -> Content:
     if not (stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode)):
         raise OSError(errno.EINVAL, "is not a regular file")  # opening a FIFO would block
     with packed.open_file(path) as file:
-        if status.st_size <= MAX_SHOWN_BYTES:
-            head = file.read(MAX_SHOWN_BYTES + 1)
-            if len(head) <= MAX_SHOWN_BYTES:
-                return content_of(head).with_source_mode(status.st_mode)
-    content = Content(sha256=file_digest(path), size=status.st_size, path=path)
-    return content.with_source_mode(status.st_mode)
+        head = file.read(MAX_SHOWN_BYTES + 1) if status.st_size <= MAX_SHOWN_BYTES else None
+    if head is not None and len(head) <= MAX_SHOWN_BYTES:
+        content = content_of(head)
+    else:
+        content = Content(sha256=file_digest(path), size=status.st_size, path=path)
+    listed = ListedFile(str(path), identity_of(status), content.sha256)
+    return msgspec.structs.replace(content, listed=listed).with_source_mode(status.st_mode)

@@ -73,7 +73,7 @@ class WindowsFile(FileModule):
         if diff.steps.get("write"):
             await expect_valid(file.params.validate, state.real_path, file.content or EMPTY, ctx)
             _, sent = await put_content(
-                state.real_path, file.content or EMPTY, None, ctx, old=state
+                state.real_path, file.content_to_write(state), None, ctx, old=state
             )
             message = with_sent(message, sent)
         steps = access_steps(file.params.access, state.rights, only=file.params.only_access)

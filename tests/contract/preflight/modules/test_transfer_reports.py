@@ -4,14 +4,15 @@ import asyncio
 import hashlib
 import os
 import shutil
+import sys
 
 import pytest
 
-from preflight.errors import TargetUnreachable
+from preflight.errors import ModuleError, TargetUnreachable
 from preflight.events import TargetOpCancelled, TransferProgress
 from preflight.interfaces import transfers
 from preflight.interfaces.target import UNCONFIRMED, KillReport
-from preflight.modules.support.transfer import staging
+from preflight.modules.support.transfer import listed_files, staging
 from preflight.modules.support.transfer.posix import PosixFolders
 from tests.support.folders import read_tree, write_tree
 
@@ -74,6 +75,96 @@ async def test_transfer_that_gives_up_resumes_after_a_rename(
     assert (await bench.check("sync", **task)).to_send_bytes == MIB
     assert (await bench.apply("sync", **task)).message.endswith(", 1.0 MB sent")
     assert read_tree(bench.folder / "dest") == read_tree(bench.folder / "src")
+
+
+@pytest.mark.parametrize("gives_up", [False, True])
+async def test_short_film_is_staged_after_a_cut(bench, task, cut_once, monkeypatch, gives_up):
+    plain_uploads = []
+
+    async def cut(path, *_args, **_options):
+        plain_uploads.append(path)
+        raise TargetUnreachable("the line was cut")
+
+    bench.target.put_file = bench.target.put_file_then = cut
+    file = {"src": "src/new.mp4", "dest": f"{task['dest']}/new.mp4"}
+    if gives_up:
+        monkeypatch.setattr(staging, "RECONNECT_S", 0)
+        with pytest.raises(TargetUnreachable, match="resumes in the next run"):
+            await bench.apply("file", **file)
+    await bench.apply("file", **file)
+    assert plain_uploads == [file["dest"]]
+    assert os.listdir(task["dest"]) == ["new.mp4"]
+    assert (bench.folder / "dest/new.mp4").read_bytes() == FILM
+
+
+@pytest.mark.parametrize("edit", ["append", "overwrite", "touch", "replace", "unrelated"])
+@pytest.mark.parametrize("module", ["sync", "file", "archive"])
+async def test_source_that_is_being_written_does_not_go_live(
+    bench, task, monkeypatch, module, edit
+):
+    files = {"src/new.mp4": FILM * 2, "dest/new.mp4": b"old", "src/a": b"a", "dest/a": b"a"}
+    write_tree(bench.folder, files)
+    source, dest = bench.folder / "src/new.mp4", bench.folder / "dest/new.mp4"
+    if module == "file":
+        task = {"src": str(source), "dest": str(dest)}
+    elif module == "archive":
+        task["src"] = shutil.make_archive(bench.folder / "films", "tar", source.parent)
+        source = bench.folder / "films.tar"
+    os.utime(source, (1, 1))
+    read_back = PosixFolders.read_back
+
+    async def edit_and_read_back(*args):
+        if edit == "touch":
+            source.touch()
+        elif edit == "replace":
+            (bench.folder / "src/a").replace(source)
+        else:
+            path = bench.folder / "src/a" if edit == "unrelated" else source
+            with path.open("r+b" if edit == "overwrite" else "ab") as file:
+                file.write(b"more")
+        return await read_back(*args)
+
+    monkeypatch.setattr(PosixFolders, "read_back", edit_and_read_back)
+    if edit in ("append", "overwrite"):
+        with pytest.raises(ModuleError, match=f"{source.name} changed while it was sent"):
+            await bench.apply(module, **task)
+        assert dest.read_bytes() == b"old"
+    else:
+        await bench.apply(module, **task)
+        assert dest.read_bytes() == FILM * 2
+
+
+@pytest.mark.parametrize("size", [48, MIB])
+async def test_small_source_that_grows_does_not_go_live(bench, task, size):
+    write_tree(bench.folder, {"src/new.mp4": FILM[:size], "dest/new.mp4": b"old"})
+    run = bench.target.exec
+
+    async def grow_and_run(*args, **options):
+        with (bench.folder / "src/new.mp4").open("ab") as file:
+            file.write(b"more")
+        return await run(*args, **options)
+
+    bench.target.exec = grow_and_run
+    with pytest.raises(ModuleError, match="mp4 changed while it was sent"):
+        await bench.apply("file", src="src/new.mp4", dest=f"{task['dest']}/new.mp4")
+    assert (bench.folder / "dest/new.mp4").read_bytes() == b"old"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
+    dest = bench.folder / "dest/new.mp4"
+    if module == "file":
+        task = {"src": "src/new.mp4", "dest": str(dest)}
+    monkeypatch.setattr(listed_files, "_QUIET_S", 600)
+    with (bench.folder / "src/new.mp4").open("ab", buffering=0) as export:
+        export.write(b"1")
+        monkeypatch.setattr(listed_files, "stop_if_cancelled", lambda: export.write(b"2"))
+        with pytest.raises(ModuleError, match="mp4 changed while it was sent"):
+            await bench.apply(module, **task)
+    assert not dest.exists()
+    await bench.apply(module, **task)
+    assert dest.read_bytes() == FILM + b"12"
 
 
 async def test_copy_on_the_target_is_no_stall(bench, task, monkeypatch):

@@ -11,7 +11,7 @@ import os
 import posixpath
 import stat
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.modules.support.transfer.excludes import Excludes
+from preflight.modules.support.transfer.listed_files import ListedFile, identity_of
 from preflight.modules.support.transfer.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
 from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
 from preflight.system import packed
@@ -122,10 +123,21 @@ def _scan(path: Path, excludes: Excludes, *, is_build: bool) -> Tree:
         else:
             sha256 = DIGESTS.of(os.path.join(folder, *name.split("/")), status)
             tree.entries[name] = Entry(
-                kind="file", size=status.st_size, mode=status.st_mode, sha256=sha256
+                kind="file",
+                size=status.st_size,
+                mode=status.st_mode,
+                identity=identity_of(status),
+                sha256=sha256,
             )
     DIGESTS.save()
     return tree
+
+
+def as_listed(source: Tree, paths: Iterable[str]) -> Iterator[ListedFile]:
+    """Yield what :func:`scan_source` has found at these full paths."""
+    for path in paths:
+        entry = source.entries[path.removeprefix(f"{source.root}/")]
+        yield ListedFile(path, entry.identity, entry.sha256)
 
 
 def _bundled_links(folder: Path, excludes: Excludes) -> list[Found]:

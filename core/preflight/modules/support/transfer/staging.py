@@ -27,6 +27,7 @@ from preflight.modules.support.transfer.delta.patcher import PAYLOAD_PREFIX
 from preflight.modules.support.transfer.digests import remember_digest
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.folders import Folders
+from preflight.modules.support.transfer.listed_files import ListedFile, expect_unwritten
 from preflight.modules.support.transfer.lost_scripts import LostScripts
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.reconnecting import reconnecting
@@ -114,18 +115,23 @@ async def upload_file(
     mode: int | None,
     remote: bool = False,
     old: PathState | None = None,
+    listed: ListedFile | None = None,
 ) -> int | None:
     """Replace the ``old`` file at ``path`` by a resumable upload, or a copy of a ``remote`` source.
 
     Returns the value for :func:`with_sent`.
     """
     real_path = path
-    if not is_windows(ctx):
+    if old and old.real_path and not is_windows(ctx):
+        real_path = old.real_path
+    elif not is_windows(ctx):
         real_path = await reconnecting(lambda ctx: PosixFolders(ctx).follow_link(path), ctx)
     staging = staging_beside(real_path, ctx)
     part = Part(staged_name(split_path(real_path, ctx)[1], sha256), source, size)
     old_files = _as_old_files(old, part, ctx) if old else None
     staged = await Staging(path, staging, {part: sha256}, ctx, remote=remote, old=old_files).fill()
+    if listed:
+        await expect_unwritten([listed])
     if is_windows(ctx):
         await folders_of(ctx).commit_file(path, staged.root, part, mode)
     else:  # the file has just been verified, so it need not be read again

@@ -1,0 +1,78 @@
+"""Keep a source that is still being written from going live.
+
+The checksum cannot tell: the start of a growing film arrives exactly as it was hashed. So each
+source is compared with its listing once more, before its copy is put in place. Only a write to the
+same file counts. If it was replaced, removed or merely touched, the copy is of a complete version.
+
+An encoder writes in bursts, and a quick upload fits between two. So a file that was just written
+and is still open for writing is watched for a few seconds. A closed file causes no wait.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterable
+from pathlib import Path
+from typing import NamedTuple
+
+from preflight.errors import ModuleError
+from preflight.sources.digests import file_digest
+from preflight.system import packed
+from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread, stop_if_cancelled
+from preflight.system.writers import OPEN_FILES
+
+_NAMED_FILES = 3
+_QUIET_S = 5.0  # after this long without a write, an open file counts as complete
+_POLL_S = 0.05
+
+
+def identity_of(status: os.stat_result) -> str:
+    return f"{status.st_ino} {status.st_size} {status.st_mtime_ns}"
+
+
+class ListedFile(NamedTuple):
+    """A file on the controller, with its :func:`identity_of` from before it was hashed."""
+
+    path: str
+    identity: str
+    sha256: str
+
+    @property
+    def written_at(self) -> float:
+        return int(self.identity.split()[2]) / 1e9
+
+    def is_fresh(self) -> bool:
+        return 0 <= time.time() - self.written_at < _QUIET_S
+
+    def is_touched(self) -> bool:
+        """Return whether the same file now has another size or time. This reads no content."""
+        try:
+            now = identity_of(packed.stat(self.path))
+        except OSError:
+            return False
+        return now != self.identity and now.split()[0] == self.identity.split()[0]
+
+    def is_written(self) -> bool:
+        """Return whether the same file now has other content. Blocks."""
+        if self.is_fresh() and OPEN_FILES.has_writer(self.path, self.written_at):
+            while self.is_fresh() and not self.is_touched():
+                stop_if_cancelled()
+                time.sleep(_POLL_S)
+        if not self.is_touched():
+            return False
+        try:
+            is_resized = packed.stat(self.path).st_size != int(self.identity.split()[1])
+            return is_resized or file_digest(Path(self.path)) != self.sha256
+        except OSError:
+            return True
+
+
+async def expect_unwritten(files: Iterable[ListedFile]) -> None:
+    """Raise if one of these sources was written to after it was listed."""
+    if paths := await run_in_thread(lambda: [file.path for file in files if file.is_written()]):
+        raise ModuleError(
+            f"{first_few(paths, _NAMED_FILES)} changed while it was sent, so nothing was replaced: "
+            "try again when it is completely written"
+        )
