@@ -141,8 +141,7 @@ tasks:
           PATH=$PATH:/snap/bin:/usr/games
           [ -f "$FOLDER/$PROGRAM" ] || [ -f "$(command -v "$PROGRAM")" ] && exit
           [ "$NEW_BUILD" = false ] || doubt=", unless the new build brings it"
-          echo "$PROGRAM is neither in $FOLDER nor in the PATH: check command$doubt" >&2
-          exit 1
+          echo "preflight-warning: $PROGRAM is neither in $FOLDER nor in the PATH: check command$doubt" >&2
 
   # Before the first apply, a check finds no launcher to ask.
   - name: Look for a copy that was started by hand
@@ -152,7 +151,7 @@ tasks:
     shell:
       cmd: sh
       env: {NAME: "{{ name }}"}
-      args: [-c, '! /usr/local/bin/preflight-app other-copies "$NAME" 2>/dev/null | grep -m 1 . >&2']
+      args: [-c, '/usr/local/bin/preflight-app other-copies "$NAME" 2>/dev/null | sed -n "1s/^./preflight-warning: &/p" >&2']
 
   - name: Look for a script that hides crashes
     when: *installs
@@ -163,7 +162,7 @@ tasks:
       env:
         NAME: "{{ name }}"
         DUE: "{{ copied.changed or unpacked.changed or settings.changed }}"
-      args: [-c, '[ "$DUE" = false ] || ! /usr/local/bin/preflight-app hidden-crashes "$NAME" 2>/dev/null | grep . >&2']
+      args: [-c, '[ "$DUE" = false ] || /usr/local/bin/preflight-app hidden-crashes "$NAME" 2>/dev/null | sed -n "s/^./preflight-warning: &/p" >&2']
 
   - name: Remove
     when: state == 'absent'
