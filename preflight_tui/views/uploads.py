@@ -12,12 +12,14 @@ _NOTABLE_BYTES = 1_000_000
 class Uploads:
     def __init__(self) -> None:
         self._to_send_bytes = 0
+        self._to_update_bytes = 0
         self._sent_bytes = 0
         self._has_unchecked = False
         self._is_interrupted = False  # so the last bytes may not have left the controller
 
     def add(self, event: TaskFinished) -> None:
         self._to_send_bytes += event.to_send_bytes
+        self._to_update_bytes += event.to_update_bytes
         self._sent_bytes += event.sent_bytes
         self._is_interrupted |= bool(event.sent_bytes) and event.status not in ("ok", "changed")
         if event.module in ("sync", "archive", "file") and not event.to_send_bytes:
@@ -30,5 +32,14 @@ class Uploads:
             return ""
         if is_check:
             caveat = ", not counting tasks that wait for others" if self._has_unchecked else ""
-            return f"At most {format_bytes(self._to_send_bytes)} of files to send{caveat}."
+            return f"At most {self._to_send()}{caveat}."
         return f"{'At most ' if self._is_interrupted else ''}{format_bytes(self._sent_bytes)} sent."
+
+    def _to_send(self) -> str:
+        total, new_bytes = self._to_send_bytes, self._to_send_bytes - self._to_update_bytes
+        if not self._to_update_bytes:
+            return f"{format_bytes(total)} of new files to send"
+        if not new_bytes:
+            return f"{format_bytes(total)} of changed files to send (often only parts)"
+        shares = f"{format_bytes(new_bytes)} new, {format_bytes(self._to_update_bytes)} changed"
+        return f"{format_bytes(total)} to send: {shares} (often only parts)"

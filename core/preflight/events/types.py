@@ -220,6 +220,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     ``sources_changed`` means that a source changed while the task ran, so that the task may have
     used other content than ``basis`` and ``given`` describe. ``to_send_bytes`` is the most file
     content that its check expected to upload, and ``sent_bytes`` is what it uploaded.
+    ``to_update_bytes`` is the share of ``to_send_bytes`` in files that replace an old version.
     """
 
     status: Status
@@ -244,6 +245,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     outlook: Outlook | None = None
     sources_changed: bool = False
     to_send_bytes: int = 0
+    to_update_bytes: int = 0
     sent_bytes: int = 0
 
 

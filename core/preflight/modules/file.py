@@ -246,13 +246,15 @@ class FileModule(StateModule[DesiredFile, PathState]):
         reusable = file.content is not None and not file.params.create_only
         is_plain = reusable and not (file.params.validate or (file.content or EMPTY).is_staged)
         only_creates = is_plain and not has_leftover(state)
+        size = file.content.size if file.content and not file.content.remote_path else 0
         return Diff(
             changes=[Change(path=path, before=_display_existing(state), after=after), *changes],
             steps={"write": True},
             message=f"{path} would be {'created' if missing else 'changed'}",
             reusable=reusable,
             footprint=state.footprint_of_creation if only_creates else CHANGES_ANYTHING,
-            to_send_bytes=file.content.size if file.content and not file.content.remote_path else 0,
+            to_send_bytes=size,
+            to_update_bytes=0 if missing else size,
         )
 
     def warnings(

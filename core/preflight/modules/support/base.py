@@ -53,6 +53,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
     footprint: Touch = CHANGES_ANYTHING  # see CheckResult
     needs_reboot: bool = False
     to_send_bytes: int = 0  # see CheckResult
+    to_update_bytes: int = 0
 
 
 class Applied(msgspec.Struct, Generic[S], frozen=True, kw_only=True):
@@ -162,6 +163,7 @@ class StateModule(ABC, Generic[P, S]):
             footprint=diff.footprint,
             needs_restart=diff.needs_reboot or None,
             to_send_bytes=diff.to_send_bytes if diff.to_send_bytes and ctx.is_remote else 0,
+            to_update_bytes=diff.to_update_bytes if diff.to_update_bytes and ctx.is_remote else 0,
         )
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:

@@ -73,13 +73,16 @@ class Comparison(NamedTuple):
         if not self.dest.writable:
             raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
         expect_room(path, self.dest, plan, self.moved)
+        sizes = plan.bytes_to_send(self.old_digests) if uploads else {}
+        updates = {part for name, part in plan.steps.moves.items() if name in self.dest.entries}
         return Diff(
             changes=changes,
             essential=plan.essential_changes(),
             stamps=plan.stamps,
             message=message,
             reusable=reusable,
-            to_send_bytes=plan.bytes_to_send(self.old_digests) if uploads else 0,
+            to_send_bytes=sum(sizes.values()),
+            to_update_bytes=sum(size for part, size in sizes.items() if part.name in updates),
         )
 
     async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:

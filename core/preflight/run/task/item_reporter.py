@@ -116,4 +116,5 @@ class SingleReporter:
         self._report.needs_restart = result.needs_restart
         if result.check is not None:
             self._report.to_send_bytes[result.index] = result.check.to_send_bytes
+            self._report.to_update_bytes[result.index] = result.check.to_update_bytes
             self._report.changes = self._ctx.visible_changes(result.check)

@@ -63,6 +63,7 @@ class TaskReport:
         """The operation ids of the task's commands that may still be running."""
         self.to_send_bytes: dict[int, int] = {}
         """What the latest check of each item expects to upload."""
+        self.to_update_bytes: dict[int, int] = {}
         self._sent_bytes = 0
         self._made_change = False
 
@@ -199,6 +200,7 @@ class TaskReport:
                 needs_restart=self.needs_restart,
                 outlook=outlook,
                 to_send_bytes=sum(self.to_send_bytes.values()),
+                to_update_bytes=sum(self.to_update_bytes.values()),
                 sent_bytes=self._sent_bytes,
             )
         )

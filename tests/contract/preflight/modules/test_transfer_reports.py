@@ -167,6 +167,15 @@ async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
     assert dest.read_bytes() == FILM + b"12"
 
 
+async def test_check_tells_new_files_from_changed_ones(bench, task):
+    write_tree(bench.folder, {"src/a.mp4": bytes(MIB), "dest/a.mp4": b"old"})
+    check = await bench.check("sync", **task)
+    assert (check.to_send_bytes, check.to_update_bytes) == (3 * MIB, MIB)
+    for name, to_update in (("a.mp4", MIB), ("b.mp4", 0)):
+        check = await bench.check("file", src="src/a.mp4", dest=f"{task['dest']}/{name}")
+        assert (check.to_send_bytes, check.to_update_bytes) == (MIB, to_update)
+
+
 async def test_copy_on_the_target_is_no_stall(bench, task, monkeypatch):
     reports, texts, copy = asyncio.Queue(), [], PosixFolders.copy
 

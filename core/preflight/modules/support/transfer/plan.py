@@ -218,8 +218,8 @@ class SyncPlan:
         needed = disk_bytes(part.size for part in self.files)
         return needed - disk_bytes(entry.size for entry in staged)
 
-    def bytes_to_send(self, old_digests: Collection[str]) -> int:
-        """Return the size of the files, without what is staged or will be copied from old files."""
+    def bytes_to_send(self, old_digests: Collection[str]) -> dict[Part, int]:
+        """Return the size of each file, without what is staged or will be copied from old files."""
         missing: dict[Part, int] = {}
         for part in self.files:
             staged = self._dest.entries.get(f"{STAGING_NAME}/{part.name}")
@@ -229,8 +229,8 @@ class SyncPlan:
             self.files[part]: part.size for part in missing if self.files[part] in old_digests
         }
         if sum(copies.values()) < SMALL_BYTES:
-            return sum(missing.values())
-        return sum(size for part, size in missing.items() if self.files[part] not in copies)
+            return missing
+        return {part: size for part, size in missing.items() if self.files[part] not in copies}
 
     @property
     def old_files(self) -> OldFiles:

@@ -238,15 +238,26 @@ def test_markdown_fits_a_comment_with_many_machines_or_many_tasks():
 
 
 @pytest.mark.parametrize(
-    ("mode", "status", "text"),
+    ("mode", "status", "to_update", "text"),
     [
-        ("check", "changed", "At most 60.0 MB of files to send."),
-        ("apply", "changed", "40.0 kB sent."),
-        ("apply", "cancelled", "At most 40.0 kB sent."),
+        ("check", "changed", 0, "At most 60.0 MB of new files to send."),
+        ("check", "changed", 30, "At most 60.0 MB of changed files to send (often only parts)."),
+        (
+            "check",
+            "changed",
+            20,
+            "At most 60.0 MB to send: 20.0 MB new, 40.0 MB changed (often only parts).",
+        ),
+        ("apply", "changed", 0, "40.0 kB sent."),
+        ("apply", "cancelled", 0, "At most 40.0 kB sent."),
     ],
 )
-def test_uploads_are_added_up(mode, status, text):
-    sizes = {"to_send_bytes": 30_000_000, "sent_bytes": 20_000}
+def test_uploads_are_added_up(mode, status, to_update, text):
+    sizes = {
+        "to_send_bytes": 30_000_000,
+        "to_update_bytes": to_update * 10**6,
+        "sent_bytes": 20_000,
+    }
     events = [TaskFinished(target=name, task="t", status=status, **sizes) for name in "ab"]
     assert text in report(collect(["a", "b"], events, mode=mode))
 
