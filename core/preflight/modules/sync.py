@@ -73,6 +73,7 @@ from preflight.modules.support.transfer.goal import Goal, Item, Items
 from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.listed_files import expect_unwritten
 from preflight.modules.support.transfer.names import match_names
+from preflight.modules.support.transfer.postponed import find_postponed
 from preflight.modules.support.transfer.reconnecting import reconnecting
 from preflight.modules.support.transfer.source_folder import (
     as_listed,
@@ -90,6 +91,7 @@ from preflight.modules.support.transfer.tree import (
 from preflight.modules.support.trial import Machine, Trial
 from preflight.system import packed
 from preflight.system.cancellation import unwrap_exception_group
+from preflight.system.threads import run_in_thread
 
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -164,6 +166,9 @@ class SyncModule(StateModule[SyncParams, SyncState]):
                 dest = await scan_dest(goal, ctx)
         source = reading.result()
         _refuse_dangerous(params, source, dest, ctx)
+        if params.src and params.exclude and STAGING_NAME in dest.entries:
+            postponed = await run_in_thread(partial(find_postponed, source, dest))
+            goal = goal._replace(postponed=postponed)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         return SyncState(source, await inspect_folder(goal, dest, permissions, ctx))
 
@@ -183,7 +188,15 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         async def stage(found: Comparison) -> Tree:
             folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
             files, old = found.plan.files, found.old_files
-            staged = await Staging(params.dest, folder, files, ctx, remote=remote, old=old).fill()
+            staged = await Staging(
+                params.dest,
+                folder,
+                files,
+                ctx,
+                remote=remote,
+                old=old,
+                postponed=found.goal.postponed,
+            ).fill()
             if not remote:
                 await expect_unwritten(as_listed(state.source, (part.source for part in files)))
             return staged

@@ -101,11 +101,20 @@ class SourceDigests:
             self._unsaved.discard(folder)
             save_digests(self._stored[folder].copy(), "controller", folder)
 
-    def _large_file_digest(self, path: str, signature: str, *, store: bool) -> str:
+    def remembered(self, path: str, status: os.stat_result) -> str:
+        """Return the stored digest of a large file, or nothing, without reading it. Blocks."""
         folder, name = os.path.split(os.path.abspath(path))
+        signature, digest = self._stored_in(folder).get(name, ("", ""))
+        return digest if signature == _signature(status) else ""
+
+    def _stored_in(self, folder: str) -> Entries:
         if folder not in self._stored:
             self._stored.setdefault(folder, load_digests("controller", folder))
-        cached_signature, digest = self._stored[folder].get(name, ("", ""))
+        return self._stored[folder]
+
+    def _large_file_digest(self, path: str, signature: str, *, store: bool) -> str:
+        folder, name = os.path.split(os.path.abspath(path))
+        cached_signature, digest = self._stored_in(folder).get(name, ("", ""))
         if self.reread or cached_signature != signature:
             with _CancellableFile(path) as file:
                 digest = hashlib.file_digest(file, "sha256").hexdigest()

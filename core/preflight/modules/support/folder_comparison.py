@@ -241,7 +241,7 @@ async def compare(
     if installed and installed.is_empty:
         for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
             plan.correct_access(name, dest.entries[name])
-    plan.finish(goal.spared, delete=goal.delete or bool(build))
+    plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     moved = await find_moved(dest, plan, ctx) if is_short(dest, plan) else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes

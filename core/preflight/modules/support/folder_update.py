@@ -63,7 +63,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
             saving = await _save_edits(now, found.plan, ctx)
-        await _commit(found, ctx)
+        await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 
     for warning in found.plan.owner_warnings(dest):
@@ -104,12 +104,17 @@ async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Savi
     return saving
 
 
-async def _commit(found: Comparison, ctx: TaskContext) -> None:
+async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
     plan = found.plan
-    plan.steps.keep_staging = bool(plan.links)
+    postponed = staged.entries.keys() & found.goal.postponed
+    plan.steps.keep_staging = bool(plan.links or postponed)
     await folders_of(ctx).commit(found.dest, plan.steps)
     if plan.links:
         await create_links(found.dest.root, plan.links, found.permissions, ctx)
+    if postponed:
+        if rest := staged.entries.keys() - postponed - set(plan.steps.moves.values()):
+            await folders_of(ctx).discard(staged.root, sorted(rest))
+    elif plan.links:
         await folders_of(ctx).discard(found.dest.root, [STAGING_NAME])
 
 

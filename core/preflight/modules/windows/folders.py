@@ -126,6 +126,8 @@ class WindowsFolders:
         sources = {name: f"{STAGING_NAME}/{part}" for name, part in steps.moves.items()}
         renamed = set(steps.renames.values())
         removals = [name for name in steps.removals if name not in renamed]
+        if not steps.keep_staging:
+            removals.append(STAGING_NAME)
         await self._run(
             dest.root,
             [
@@ -133,7 +135,7 @@ class WindowsFolders:
                 *(("remove", name, "") for name in steps.obstacles),
                 *(("mkdir", name, "") for name in steps.directories),
                 *(("move", name, source) for name, source in (sources | steps.renames).items()),
-                *(("remove", name, "") for name in (*removals, STAGING_NAME)),
+                *(("remove", name, "") for name in removals),
             ],
         )
 

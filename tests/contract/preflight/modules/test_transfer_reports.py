@@ -176,6 +176,21 @@ async def test_check_tells_new_files_from_changed_ones(bench, task):
         assert (check.to_send_bytes, check.to_update_bytes) == (MIB, to_update)
 
 
+@pytest.mark.parametrize("is_dropped", [False, True])
+async def test_upload_of_an_excluded_film_is_kept(bench, task, is_dropped):
+    name = staging.staged_name("", hashlib.sha256(FILM).hexdigest())
+    partial = write_tree(bench.folder / "dest/.preflight-partial", {name: FILM[:MIB], "old": b"1"})
+    write_tree(bench.folder, {"src/caption.txt": b"1"})
+    await bench.converge("sync", **task, exclude=["*.mp4"])
+    assert os.listdir(partial) == [name]
+    if is_dropped:
+        (bench.folder / "src/new.mp4").unlink()
+        await bench.apply("sync", **task, exclude=["*.mp4"])
+    else:
+        assert (await bench.apply("sync", **task)).message.endswith(", 1.0 MB sent")
+    assert not partial.exists()
+
+
 async def test_copy_on_the_target_is_no_stall(bench, task, monkeypatch):
     reports, texts, copy = asyncio.Queue(), [], PosixFolders.copy
 

@@ -55,7 +55,7 @@ class Commit(msgspec.Struct, kw_only=True):
     renames: dict[str, str] = {}
     access: dict[str, Access] = {}
     removals: list[str] = []
-    keep_staging: bool = False  # POSIX only: marks the folder as unfinished for further steps
+    keep_staging: bool = False  # for further steps, or a later update
 
 
 class Folders(Protocol):

@@ -34,6 +34,7 @@ class Goal(NamedTuple):
     delete: bool
     app: str | None
     build: str
+    postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
 
     def select(self, dest: Tree) -> Items:
         """A build brings the folder of a Git placeholder, but not the file: a mirror deletes it."""

@@ -126,6 +126,13 @@ class SyncPlan:
         self._contents.add(sha256)
         return staged_name("", sha256)
 
+    def _has_stale_staging(self, postponed: Collection[str]) -> bool:
+        entries = self._dest.entries
+        if STAGING_NAME not in entries:
+            return False
+        staged = {posixpath.basename(name) for name in entries if parent_of(name) == STAGING_NAME}
+        return not staged or not staged.issubset(postponed)
+
     def _add_link(self, name: str, link: str) -> None:
         old, before = self._dest.entries.get(name), None
         if old is not None and old.kind == "link":
@@ -139,7 +146,7 @@ class SyncPlan:
             self.links[name] = link
             self._link_changes.append(Change(path=self._display(name), before=before, after=link))
 
-    def finish(self, excludes: Excludes, *, delete: bool) -> None:
+    def finish(self, excludes: Excludes, *, delete: bool, postponed: Collection[str]) -> None:
         """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
         entries = self._dest.entries
         candidates = self._conflicts | (entries.keys() - self._desired)
@@ -178,7 +185,7 @@ class SyncPlan:
         # These are listed only on their own, so a review stays valid after an interruption.
         if not self._changes and not self._dest.exists:
             self._changes.append(Change(path=self._path, after="a directory"))
-        if not self._changes and (STAGING_NAME in entries or leftovers):
+        if not self._changes and (self._has_stale_staging(postponed) or leftovers):
             self._changes.append(
                 Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
             )

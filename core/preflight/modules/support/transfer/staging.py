@@ -153,7 +153,7 @@ class Staging:
     """The staging ``folder`` for ``dest``. ``files`` maps whole files to their SHA-256.
 
     Their sources are on the controller, or with ``remote`` on the target. With ``old``, only what
-    the destination lacks is sent.
+    the destination lacks is sent. The ``postponed`` files stay, unless their space is needed.
     """
 
     def __init__(
@@ -165,7 +165,9 @@ class Staging:
         *,
         remote: bool = False,
         old: OldFiles | None = None,
+        postponed: frozenset[str] = frozenset(),
     ) -> None:
+        self._postponed = postponed
         self._dest = dest
         self._folder = folder
         self._files = files
@@ -284,6 +286,9 @@ class Staging:
         """List the folder, after removing the files of other versions of the source."""
         staged = await self._folders.open_staging(self._folder)
         sizes = {part.name: part.size for part in self._files}
+        if staged.free_bytes is None or disk_bytes(sizes.values()) <= staged.free_bytes:
+            kept = staged.entries.keys() & self._postponed
+            sizes |= {name: staged.entries[name].size for name in kept}
         stale = [
             name
             for name, entry in staged.entries.items()
