@@ -198,4 +198,5 @@ def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
     (line,) = pwsh(
         f"{inputs}; 'new', 'old' | % {{ $env:APP = $_; ./other-copies.ps1 }}"
     ).splitlines()
+    assert line.startswith("preflight-warning: ")
     assert line.endswith("pwsh already runs: close it and remove its autostart, or new runs twice")

@@ -414,7 +414,9 @@ def test_failures_leave_the_app_running(exhibit):
         output = exhibit.deploy(code=1, build=missing)
         assert f"cannot read src '{missing}'" in output
         assert "project/actions" not in output
-    assert "strat is neither in" in exhibit.deploy(verb="check", command="strat")
+    output = exhibit.deploy(verb="check", command="strat")
+    assert "strat is neither in" in output
+    assert "ended with exit code" not in output
     assert "strat is neither in" in exhibit.deploy(code=1, command="strat")
     exhibit.has_run("1")
     exhibit.build("2")

@@ -45,6 +45,16 @@ async def test_upload_survives_five_cuts(servers, folder, tmp_path, module, file
     assert read_tree(folder) == read_tree(src)
 
 
+async def test_short_film_survives_cuts(servers, folder, tmp_path):
+    src, server = write_tree(tmp_path / "src", {"a.mp4": os.urandom(3 * MB)}), servers.get()
+    async with proxy(server.port) as line, bench_on(ssh_over(line, server), tmp_path) as bench:
+        line.cut_at = [MB // 2, 2 * MB]
+        await bench.converge("file", src="src/a.mp4", dest=f"{folder}/a.mp4")
+        assert bench.ctx.scope.is_confirmed
+    assert not line.cut_at
+    assert read_tree(folder) == read_tree(src)
+
+
 @pytest.mark.parametrize("how", ["cancel", "outage"])
 async def test_next_run_resumes(servers, folder, tmp_path, monkeypatch, how):
     monkeypatch.setattr(staging, "RECONNECT_S", 0.1)

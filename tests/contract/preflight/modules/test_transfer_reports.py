@@ -177,7 +177,7 @@ async def test_check_tells_new_files_from_changed_ones(bench, task):
 
 
 @pytest.mark.parametrize("is_dropped", [False, True])
-async def test_upload_of_an_excluded_film_is_kept(bench, task, is_dropped):
+async def test_upload_of_an_excluded_film_is_kept(bench, task, request, is_dropped):
     name = staging.staged_name("", hashlib.sha256(FILM).hexdigest())
     partial = write_tree(bench.folder / "dest/.preflight-partial", {name: FILM[:MIB], "old": b"1"})
     write_tree(bench.folder, {"src/caption.txt": b"1"})
@@ -187,6 +187,7 @@ async def test_upload_of_an_excluded_film_is_kept(bench, task, is_dropped):
         (bench.folder / "src/new.mp4").unlink()
         await bench.apply("sync", **task, exclude=["*.mp4"])
     else:
+        request.getfixturevalue("cut_once")  # which counts the bytes
         assert (await bench.apply("sync", **task)).message.endswith(", 1.0 MB sent")
     assert not partial.exists()
 

@@ -1,4 +1,4 @@
-# Fail if the app APP is new, and a program already runs from its FOLDER, which no other app uses.
+# Warn if the app APP is new, and a program already runs from its FOLDER, which no other app uses.
 function Format-Folder([string]$Path) {
     $Path.Replace('\', '/').TrimEnd('/') + '/'
 }
@@ -12,8 +12,8 @@ foreach ($app in Get-ChildItem -LiteralPath "$env:ProgramFiles/Preflight Apps" -
 }
 foreach ($process in Get-Process) {
     if ((Format-Folder $process.Path).StartsWith($folder, [StringComparison]::OrdinalIgnoreCase)) {
-        [Console]::Error.WriteLine("$($process.Path) already runs: close it and remove its autostart, or $env:APP runs twice")
-        exit 1
+        [Console]::Error.WriteLine("preflight-warning: $($process.Path) already runs: close it and remove its autostart, or $env:APP runs twice")
+        break
     }
 }
 $Error.Clear()  # the paths of protected processes cannot be read
