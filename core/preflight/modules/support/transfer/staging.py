@@ -265,7 +265,7 @@ class Staging:
             if part.name not in before.entries:
                 raise ModuleError(
                     f"{part.source} changed while it was sent, or arrived damaged: "
-                    "try again with --checksum"
+                    "try again when it is completely written, or with --checksum"
                 )
         self._ctx.warn("the data of an interrupted transfer was damaged: sending it again")
         return None
