@@ -9,7 +9,6 @@ from preflight.errors import Problem
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.used_vars import texts_of
-from preflight.project.templating.values import truth
 
 _OR = re.compile(r"""\{\{[\s(]*(?:vars\.)?(\w+) or (?:(['"](?i:true|yes)['"])|(?:vars\.)?(\w+))""")
 
@@ -29,4 +28,6 @@ def ambiguous_ors(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[P
 
 
 def _is_false_word(value: object) -> bool:
+    from preflight.project.templating.values import truth  # imports Jinja, which is slow
+
     return isinstance(value, str) and value != "" and not truth(value)
