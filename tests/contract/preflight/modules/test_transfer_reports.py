@@ -134,6 +134,21 @@ async def test_source_that_is_being_written_does_not_go_live(
         assert dest.read_bytes() == FILM * 2
 
 
+async def test_growing_log_does_not_stop_a_sync(bench, task, monkeypatch):
+    write_tree(bench.folder, {"src/debug.log": b"one"})
+    read_back = PosixFolders.read_back
+
+    async def grow_and_read_back(*args):
+        with (bench.folder / "src/debug.log").open("ab") as file:
+            file.write(b"more")
+        return await read_back(*args)
+
+    monkeypatch.setattr(PosixFolders, "read_back", grow_and_read_back)
+    await bench.apply("sync", **task)
+    assert (bench.folder / "src/debug.log").read_bytes() != b"one"
+    assert (bench.folder / "dest/debug.log").read_bytes() == b"one"
+
+
 @pytest.mark.parametrize("size", [48, MIB])
 async def test_small_source_that_grows_does_not_go_live(bench, task, size):
     write_tree(bench.folder, {"src/new.mp4": FILM[:size], "dest/new.mp4": b"old"})

@@ -3,6 +3,7 @@
 The checksum cannot tell: the start of a growing film arrives exactly as it was hashed. So each
 source is compared with its listing once more, before its copy is put in place. Only a write to the
 same file counts. If it was replaced, removed or merely touched, the copy is of a complete version.
+A log is never complete, so its start will do.
 
 An encoder writes in bursts, and a quick upload fits between two. So a file that was just written
 and is still open for writing is watched for a few seconds. A closed file causes no wait.
@@ -56,6 +57,8 @@ class ListedFile(NamedTuple):
 
     def is_written(self) -> bool:
         """Return whether the same file now has other content. Blocks."""
+        if self.path.lower().endswith(".log"):
+            return False
         if self.is_fresh() and OPEN_FILES.has_writer(self.path, self.written_at):
             while self.is_fresh() and not self.is_touched():
                 stop_if_cancelled()
@@ -74,5 +77,5 @@ async def expect_unwritten(files: Iterable[ListedFile]) -> None:
     if paths := await run_in_thread(lambda: [file.path for file in files if file.is_written()]):
         raise ModuleError(
             f"{first_few(paths, _NAMED_FILES)} changed while it was sent, so nothing was replaced: "
-            "try again when it is completely written"
+            "try again when it is completely written, or exclude it"
         )
