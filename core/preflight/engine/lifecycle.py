@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from preflight import __version__, debug_log
 from preflight.control import RunControl
+from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.engine.halted_changes import edited_since, halted_changes
 from preflight.engine.note_settings import note_settings
 from preflight.engine.preparation import Prepared
@@ -66,7 +67,6 @@ from preflight.run.scheduling.concurrent_runs import (
 )
 from preflight.run.state.digests import Digests, ensure_key, random_key
 from preflight.run.state.recorder import StateRecorder
-from preflight.run.state.triggers import abandoned_triggers
 from preflight.run.target.target_run import TargetRun
 from preflight.run.task.task_report import task_sources
 from preflight.secrets.review_keys import encrypt_review_key, review_keys
@@ -341,7 +341,7 @@ class Engine:
             ),
             playbook=prepared.playbook.path,
             configs=prepared.playbook.plugins,
-            notes=note_settings(prepared, self.run_id, in_waves=self._rollout is not None),
+            notes=note_settings(prepared, self.run_id, self._rollout or self._rollout_of_apply),
             settings=prepared.settings,
             discovery=prepared.discovery,
             vault=prepared.vault,

@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from preflight.engine.preparation import Prepared
+from preflight.engine.run_config import task_definitions
+from preflight.events import RolloutPlan
 from preflight.events.types import timestamp
+from preflight.history.past_applies import past_applies
 from preflight.notes.keeper import NoteSettings
+from preflight.notes.storage import Run
 from preflight.records.run_folders import runs_folder
+from preflight.run.rollout.outcome import follow_rollout
+from preflight.run.state.digests import Digests
 
 
-def note_settings(prepared: Prepared, run_id: str, *, in_waves: bool) -> NoteSettings:
+def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) -> NoteSettings:
     """Only handlers and rollouts need a note. A bundle's state is on its target anyway."""
     request, playbook = prepared.request, prepared.playbook
     handlers = {task.key: [*task.on_change] for task in playbook.main_tasks if task.on_change}
-    is_needed = bool(handlers) or (in_waves and playbook.has_health)
+    is_needed = bool(handlers) or (rollout is not None and not request.dry_run)
     if not is_needed or request.bundle or request.health == "only":
         return NoteSettings()
     recorded = frozenset(run.name for run in runs_folder(prepared.project.folder).glob("*"))
+    # No key is common to all checkouts. Only the login that runs these tasks gets their digests.
+    definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
     return NoteSettings(
         project=prepared.project.project,
         playbook=prepared.playbook_name,
@@ -23,7 +31,36 @@ def note_settings(prepared: Prepared, run_id: str, *, in_waves: bool) -> NoteSet
         started_at=timestamp(),
         reviewed_at=request.review.checked_at if request.review else "",
         known_runs=recorded - {run_id},
+        retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), _retried(prepared)),
+        halted_runs=_halted_runs(prepared, rollout) if rollout else {},
+        changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
+        definitions={key: definitions[key] for key in handlers},
         may_read=True,
         may_write=not request.dry_run,
     )
+
+
+def _retried(prepared: Prepared) -> Run | None:
+    """Return the apply that a retry continues, through any retries in between."""
+    if prepared.request.retry is None:
+        return None
+    wanted, found = prepared.request.retry.run_id, None
+    for past in past_applies(prepared.project.folder, prepared.playbook.path):
+        if past.started.run_id == wanted:
+            wanted, found = past.started.retry_of, Run(past.started.run_id, past.started.ts)
+        if not wanted:
+            break
+    return found
+
+
+def _halted_runs(prepared: Prepared, rollout: RolloutPlan) -> dict[str, str]:
+    """Return the last recorded rollout that changed each target with which this one would begin."""
+    resumed = (wave for wave in rollout.waves if wave.kind == "resumed")
+    targets = {name for wave in resumed for name in wave.targets if name not in wave.passed}
+    runs: dict[str, str] = {}
+    applies = iter(past_applies(prepared.project.folder, prepared.playbook.path))
+    while (left := targets - runs.keys()) and (past := next(applies, None)):
+        changed = left.intersection(follow_rollout(past.events).applied)
+        runs |= dict.fromkeys(changed, past.started.run_id)
+    return runs

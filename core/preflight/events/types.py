@@ -386,6 +386,7 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
     ``verdict`` is null if no check applies to the target. ``checks`` lists those that ran, and
     ``partial`` means that tags excluded some. In a rollout, ``picture`` is a thumbnail PNG of the
     last screen that a check captured, except while a soak finds the target healthy.
+    ``changed_by`` is the id of another run that has changed the target since this one did.
     """
 
     phase: HealthPhase
@@ -393,6 +394,7 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
     reason: str = ""
     checks: list[CheckOutcome] = []
     partial: bool = False
+    changed_by: str = ""
     picture: bytes = b""
     elapsed_ms: float = 0
 

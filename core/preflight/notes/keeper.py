@@ -1,10 +1,12 @@
 """Keep one target's note during a run.
 
-Each entry names the run that made it, and counts only if this controller has no record of that run.
+The note says what last happened on the target. It beats the controller's record only where it names
+the recorded run and shows what followed, so a note that could not be written cancels nothing.
 
 =========================================  ===============================================
-a task with handlers is about to change    they are noted as due
+a task is about to make a change           the run is noted, and the task's handlers are due
 the target's tasks have ended              only those stay that the state still has as due
+a handler has run for another controller   that entry is done, so its state can drop it
 a rollout turns a healthy target unwell    it is noted as broken
 an apply finds it healthy                  it is no longer broken
 =========================================  ===============================================
@@ -14,18 +16,25 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import partial
+from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from preflight.events import HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
-from preflight.notes.storage import Due, Note, read_note, write_note
+from preflight.notes.answers import Recalled, Standing
+from preflight.notes.storage import Due, Note, Run, read_note, write_note
+
+T = TypeVar("T")
+
+_MAX_HISTORY = 100
 
 
 class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
-    """What the keepers of one run share. ``handlers`` maps each one's key to its causes."""
+    """What the keepers of one run share. Tasks are given by their keys."""
 
     project: str = ""
     playbook: str = ""
@@ -33,76 +42,145 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     started_at: str = ""
     reviewed_at: str = ""
     known_runs: frozenset[str] = frozenset()
-    handlers: dict[str, list[str]] = {}
+    retried: dict[str, Run | None] = {}  # by target that has tasks left
+    halted_runs: dict[str, str] = {}  # by target, as this controller has recorded them
+    changing_tasks: frozenset[str] = frozenset()
+    handlers: dict[str, list[str]] = {}  # with their causes
+    definitions: dict[str, str] = {}  # the digest of each handler as it is written
     may_read: bool = False
     may_write: bool = False
 
 
 class NoteKeeper:
-    """Reads the note once, and writes it only when its content changes."""
+    """Reads the note again before each write and in the soak, as other runs may write it too."""
 
-    def __init__(self, settings: NoteSettings | None = None) -> None:
+    def __init__(
+        self, settings: NoteSettings | None = None, warn: Callable[[str], None] = lambda _: None
+    ) -> None:
         self._settings = settings or NoteSettings()
+        self._warn = warn
+        self._run = Run(self._settings.run_id, self._settings.started_at)
         self._target: Target | None = None
         self._file = ""
-        self._found = self._note = Note()
+        self._found = self._note = Note()  # before this run's first change, and now
+        self._stored: Note = Note()  # as last read
+        self._has_changed = False
+        self._changed_by = ""  # another run, since this one's first change
         self._recalled: set[str] = set()  # the handlers that the state has been told about
         self._writing = asyncio.Lock()  # background tasks share the note
 
     async def open(self, target: Target) -> None:
         """Use this connection from now on."""
-        settings, self._target = self._settings, target
-        if settings.may_read and not self._file:
-            key = repr([settings.project, settings.playbook, target.name]).encode()
-            self._file = f"{hashlib.sha256(key).hexdigest()[:32]}.json"
-            self._found = self._note = await read_note(target, self._file)
+        settings, is_first = self._settings, self._target is None
+        if not settings.may_read:
+            return
+        key = repr([settings.project, settings.playbook, target.name]).encode()
+        self._target, self._file = target, f"{hashlib.sha256(key).hexdigest()[:32]}.json"
+        if not self._has_changed:
+            await self._read()
+            self._found = self._note
+        if is_first and (other := self._changed_since_retried(target.name)):
+            self._warn(
+                f"run {other} of another checkout has changed this target since the run that you "
+                "retry, and a retry may undo that: update this checkout, then use apply"
+            )
 
     @property
     def has_handlers(self) -> bool:
         return self._settings.may_write and bool(self._settings.handlers)
 
     @property
-    def broken_at(self) -> str:
-        """When a rollout of which this controller has no record broke the target, if one did."""
-        return "" if self._note.broken_by in self._settings.known_runs else self._note.broken_at
+    def standing(self) -> Standing:
+        note, is_newer = self._note, self._is_newer_than_halt()
+        is_recorded = note.broken_by in self._settings.known_runs and not is_newer
+        return Standing(is_newer, "" if is_recorded else note.broken_at, note.passed_at)
 
-    @property
-    def passed_at(self) -> str:
-        return self._note.passed_at
-
-    def recall(self, handler: str) -> list[str] | None:
-        """Return the causes for which unknown runs left a handler due.
-
-        ``None`` means that it has none, but that no apply has ended here since the review.
-        """
+    def recall(self, handler: str) -> Recalled:
+        settings, found = self._settings, self._found
         self._recalled.add(handler)
         causes = [due.cause for due in self._unknown() if due.handler == handler]
-        return causes if causes or self._found.settled_at > self._settings.reviewed_at else None
+        last_ran = found.definitions.get(handler)
+        if found.broken_by and last_ran and last_ran not in settings.definitions.values():
+            causes = causes or settings.handlers.get(handler, [])
+        return Recalled(
+            causes=causes if causes or found.settled_at > settings.reviewed_at else None,
+            done=[due for due in found.done if due.handler == handler],
+            is_newer=self._is_newer_than_halt(),
+        )
 
     async def before_change(self, task: str) -> None:
-        added = [self._entry(handler, task) for handler in self._handlers_of(task)]
-        await self._save(replace(self._note, due=tuple(dict.fromkeys([*self._note.due, *added]))))
+        if task in self._settings.changing_tasks:
+            await self._update(partial(self._with_change, task))
+            self._has_changed = True
 
-    async def settle(self, triggers: Collection[tuple[str, str]]) -> None:
-        """Keep the ``triggers`` that the state still has, each a handler and its cause."""
-        unseen = [due for due in self._unknown() if due.handler not in self._recalled]
-        left = [self._entry(handler, cause) for handler, cause in sorted(triggers)]
-        note = replace(self._note, due=tuple(dict.fromkeys([*unseen, *left])))
-        if note != self._note or note.settled_at < self._settings.reviewed_at:
-            await self._save(replace(note, settled_at=self._settings.started_at))
+    async def settle(self, left: Collection[Due], statuses: Mapping[str, str]) -> None:
+        """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
+        await self._update(partial(self._settled, left, statuses))
 
     async def note_health(
         self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
-    ) -> None:
-        """Note a result. Only a target that a rollout changes has one from before."""
-        note, settings = self._note, self._settings
+    ) -> HealthChecked:
+        """Note a result, unless it is about another run's change. Return it with that run."""
+        if health.phase == "soak":
+            await self._read()
+        await self._update(partial(self._with_health, health, earlier))
+        if health.phase != "before":
+            self._has_changed = True  # a resumed target may soak without a change
+        return replace(health, changed_by=self._changed_by)
+
+    def _with_change(self, task: str, note: Note) -> Note:
+        added = [Due(handler, task, self._run.id) for handler in self._handlers_of(task)]
+        if definition := self._settings.definitions.get(task):
+            note = replace(note, definitions=note.definitions | {task: definition})
+        return replace(
+            note,
+            runs=_latest([*note.runs, self._run]),
+            due=tuple(dict.fromkeys([*note.due, *added])),
+            done=tuple(due for due in note.done if due not in added),
+        )
+
+    def _settled(self, left: Collection[Due], statuses: Mapping[str, str], note: Note) -> Note:
+        unknown = self._unknown()
+        done = [due for due in unknown if statuses.get(due.handler) in ("ok", "changed")]
+        seen = [due for due in unknown if due.handler in self._recalled and due not in done]
+        unseen = [due for due in unknown if due.handler not in self._recalled]
+        newer = [due for due in note.due if due not in self._found.due and due.run != self._run.id]
+        due = tuple(dict.fromkeys([*_latest(seen), *unseen, *newer, *sorted(left)]))
+        all_done = _latest(each for each in (*note.done, *done) if each not in due)
+        if set(due) == set(note.due) and note.settled_at >= self._settings.reviewed_at:
+            return note
+        return replace(note, due=due, done=all_done, settled_at=self._run.started_at)
+
+    def _with_health(
+        self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked], note: Note
+    ) -> Note:
+        """Only a target that a rollout changes has a result from before."""
+        if self._changed_by:
+            return note
         before = None if health.phase == "before" else earlier.get("before")
         if health.verdict == "healthy":
-            passed_at = settings.started_at if before else note.passed_at
-            await self._save(replace(note, passed_at=passed_at, broken_at="", broken_by=""))
-        elif health.verdict and before and any(e.verdict == "healthy" for e in earlier.values()):
-            broken = replace(note, broken_at=settings.started_at, broken_by=settings.run_id)
-            await self._save(replace(broken, passed_at=self._found.passed_at))
+            passed_at = self._run.started_at if before else note.passed_at
+            return replace(note, passed_at=passed_at, broken_at="", broken_by="")
+        if health.verdict and before and any(e.verdict == "healthy" for e in earlier.values()):
+            broken = replace(note, broken_at=self._run.started_at, broken_by=self._run.id)
+            return replace(broken, passed_at=self._found.passed_at)
+        return note
+
+    def _is_newer_than_halt(self) -> bool:
+        halted = self._settings.halted_runs.get(self._target.name) if self._target else None
+        return halted in [run.id for run in self._found.runs[:-1]]
+
+    def _changed_since_retried(self, target: str) -> str:
+        """Name the last unknown run since. Clocks decide if the retried run left no trace here."""
+        retried, runs = self._settings.retried.get(target), self._found.runs
+        if retried is None or self._run in runs:
+            return ""
+        ids = [run.id for run in runs]
+        if retried.id in ids:
+            later = ids[ids.index(retried.id) + 1 :]
+        else:
+            later = [run.id for run in runs if run.started_at > retried.started_at]
+        return next((run for run in reversed(later) if run not in self._settings.known_runs), "")
 
     def _unknown(self) -> list[Due]:
         """Return the entries of unknown runs. The cause's handlers stand in for one now gone."""
@@ -119,12 +197,24 @@ class NoteKeeper:
     def _handlers_of(self, cause: str) -> list[str]:
         return [key for key, causes in self._settings.handlers.items() if cause in causes]
 
-    def _entry(self, handler: str, cause: str) -> Due:
-        noted = (due for due in self._note.due if (due.handler, due.cause) == (handler, cause))
-        return next(noted, Due(handler, cause, self._settings.run_id))
+    async def _read(self) -> Note:
+        """Take over the target's note if another run has written it, and return the current one."""
+        stored = await read_note(self._target, self._file) if self._target else Note()
+        if stored in (Note(), self._stored):  # unreadable, or nothing new
+            return self._note
+        if stored.runs and (last := stored.runs[-1]) != self._run:
+            is_new = self._has_changed and last not in self._note.runs
+            if is_new or self._run in stored.runs:
+                self._changed_by = last.id
+        self._note = self._stored = stored
+        return stored
 
-    async def _save(self, note: Note) -> None:
-        if self._settings.may_write and self._target and note != self._note:
-            self._note = note
-            async with self._writing:
+    async def _update(self, edit: Callable[[Note], Note]) -> None:
+        async with self._writing:
+            if self._settings.may_write and self._target and edit(self._note) != self._note:
+                self._note = edit(await self._read())
                 await write_note(self._target, self._file, self._note)
+
+
+def _latest(entries: Iterable[T]) -> tuple[T, ...]:
+    return tuple(dict.fromkeys(entries))[-_MAX_HISTORY:]

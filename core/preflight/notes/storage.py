@@ -1,6 +1,6 @@
 """A note's format, and its file in the state folder of the account that preflight logs in to.
 
-The controller's record comes first, so a note that cannot be read or written fails nothing.
+The controller has its own record, so a note that cannot be read or written fails nothing.
 """
 
 from __future__ import annotations
@@ -30,7 +30,14 @@ mkdir -p "$d" && cat >"$f.$$" && [ -s "$f.$$" ] && mv -f "$f.$$" "$f" || rm -f "
 """
 
 
-class Due(msgspec.Struct, frozen=True):
+class Run(msgspec.Struct, frozen=True):
+    """The time tells apart the runs to which ``--run-id`` gave the same id."""
+
+    id: str
+    started_at: str
+
+
+class Due(msgspec.Struct, frozen=True, order=True):
     """The task ``handler`` has to run, because ``run`` began a change in the task ``cause``."""
 
     handler: str
@@ -42,7 +49,10 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     """What a target remembers of one playbook. Each time is the start of a run, or empty."""
 
     version: Literal[1] = 1
+    runs: tuple[Run, ...] = ()  # the latest that began a change, in that order
     due: tuple[Due, ...] = ()
+    done: tuple[Due, ...] = ()  # by another controller than the one that left them due
+    definitions: dict[str, str] = {}  # the digest of each handler as it last ran
     settled_at: str = ""  # that apply left no other handler due
     passed_at: str = ""  # that rollout left the target healthy
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy

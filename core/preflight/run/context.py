@@ -15,7 +15,9 @@ from preflight.events.bus import MoreOutput
 from preflight.interfaces.module import ItemResult, Module, Requirements
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
+from preflight.notes.answers import Recalled
 from preflight.notes.keeper import NoteKeeper, NoteSettings
+from preflight.notes.storage import Due
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
@@ -87,7 +89,7 @@ class StateStore(Protocol):
         ...
 
     async def adopt(
-        self, target: str, handler: str, noted: list[str] | None
+        self, target: str, handler: str, noted: Recalled
     ) -> dict[str, list[str]] | None:
         """Take over the triggers that earlier runs left a handler; return ``None`` if not due.
 
@@ -100,8 +102,8 @@ class StateStore(Protocol):
         """After :meth:`adopt`, return the digests of the due items, unless all of them are due."""
         ...
 
-    async def triggers(self, target: str) -> list[tuple[str, str]]:
-        """Return the handler and the cause of each trigger that is left."""
+    async def triggers(self, target: str) -> list[Due]:
+        """Return the triggers that are left."""
         ...
 
     async def unfinished(self, target: str) -> UnfinishedWork:

@@ -3,6 +3,7 @@
 import json
 import shutil
 import socket
+import sys
 
 import pytest
 
@@ -31,6 +32,13 @@ class Kiosks(Site):
 
     def forget(self):
         shutil.rmtree(self.folder / ".preflight")
+
+    def apply_elsewhere(self, *flags):
+        """Apply as another controller, which has no record and leaves none here."""
+        records = (self.folder / ".preflight").rename(self.folder / "records")
+        self.apply(*flags)
+        self.forget()
+        records.rename(self.folder / ".preflight")
 
 
 @pytest.fixture(scope="module")
@@ -197,6 +205,28 @@ def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(sit
     assert "Done, but 1 is unhealthy." in job("newer")
 
 
+def test_a_halt_that_another_controller_has_settled_is_forgotten(site):
+    site.apply("-e", "style=bad", "--run-id", "halted", code=1)
+    site.apply_elsewhere("-e", "style=new", "--run-id", "ci")
+    site.write("a.dead", "")
+    output = site.run("retry", "halted", "-e", "style=newer", code=1)
+    assert "Done, but 1 is unhealthy." in output
+    assert "a, b, c: run ci of another checkout has changed" in output
+
+
+def test_a_revert_during_the_soak_halts_the_rollout(site):
+    show = {"file": {"dest": f"{site.folder}/{{{{ screen }}}}", "content": "{{ style }}"}}
+    laptop = Kiosks(site.folder / "laptop")
+    laptop.configure()
+    laptop.playbook(show, vars={"style": "old"})
+    revert = f"cd laptop; {sys.executable} -m preflight_tui apply site.yml --waves 1 --run-id back"
+    in_soak = f"if [ -e seen ]; then {revert} -t a; elif grep -q bad a; then touch seen; fi"
+    site.playbook(show, health=[sh(in_soak)], vars={"style": "bad"})
+    output = site.apply("--waves", "1", "--soak", "1ms", "--max-failed", "2", code=1)
+    assert "another run (back) has changed a" in output
+    assert site.showing("bad") == ""
+
+
 def test_the_hint_after_a_retry_leaves_out_what_the_retry_did(site):
     site.configure(style="new", b="bad")
     site.apply(code=1)
@@ -223,14 +253,18 @@ def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):
     assert "Done, but 1 is unhealthy." in output
 
 
-def test_a_corrected_restart_runs_again_only_after_a_halt(site):
+@pytest.mark.parametrize("is_fresh", [False, True])
+def test_a_corrected_restart_runs_again_only_after_a_halt(site, is_fresh):
     def configure(script):
         site.configure({"name": "Restart", **sh(script), "on_change": ["Show"]}, style="new")
 
     configure("touch {{ screen }}.dead")
     site.apply(code=1)
     configure("rm -f {{ screen }}.dead; printf {{ screen }} >>log")
-    site.run("retry")
+    if is_fresh:
+        site.apply_elsewhere()
+    else:
+        site.run("retry")
     configure("printf again >>log")
     site.apply()
     assert site.read("log") == "abc"

@@ -11,6 +11,8 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.engine.workers.messages import Call, Reply
+from preflight.notes.answers import Recalled
+from preflight.notes.storage import Due
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 from preflight.run.state.model import UnfinishedWork
 
@@ -67,7 +69,7 @@ class RemoteState:
         await self._main.ask(Call("found_done", target, task, items=dict(items)))
 
     async def adopt(
-        self, target: str, handler: str, noted: list[str] | None
+        self, target: str, handler: str, noted: Recalled
     ) -> dict[str, list[str]] | None:
         causes = await self._main.ask(Call("adopt", target, handler, noted=noted))
         return cast("dict[str, list[str]] | None", causes)
@@ -75,9 +77,9 @@ class RemoteState:
     async def due_items(self, target: str, handler: str) -> list[str]:
         return cast("list[str]", await self._main.ask(Call("due_items", target, handler)))
 
-    async def triggers(self, target: str) -> list[tuple[str, str]]:
+    async def triggers(self, target: str) -> list[Due]:
         left = await self._main.ask(Call("triggers", target))
-        return msgspec.convert(left, list[tuple[str, str]])
+        return msgspec.convert(left, list[Due])
 
     async def unfinished(self, target: str) -> UnfinishedWork:
         return msgspec.convert(await self._main.ask(Call("unfinished", target)), UnfinishedWork)

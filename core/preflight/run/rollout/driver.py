@@ -26,6 +26,7 @@ from preflight.events import (
     WaveChanged,
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
+from preflight.notes.answers import still_broken
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 from preflight.run.rollout.judging import Judge, describe
@@ -117,7 +118,8 @@ class Rollout:
             if self._halted_changes and (tasks := await self._halted_changes(member.name)):
                 self._proof.absent[member] = tasks
         if not is_all_at_once(self._plan):
-            members.resume_broken()
+            for member in still_broken({each: each.findings.noted for each in members}):
+                member.is_resumed |= member.state is State.QUEUED
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
@@ -233,6 +235,7 @@ class Rollout:
     async def report(self, target: str, findings: Findings) -> bool:
         member = self._members[target]
         member.findings = findings
+        member.is_resumed &= not findings.noted.is_newer
         self._proof.note(member, [*findings.has, *findings.needs])
         if not findings.is_up_to_date:
             member.health = self._runs[target].health.get("before")
@@ -292,7 +295,10 @@ class Rollout:
 
     def _checked(self, member: Member, health: HealthChecked | None) -> None:
         request = self._control.request_for(member.name)
-        if health is not None:
+        if health is not None and health.changed_by:
+            cause = f"another run ({health.changed_by}) has changed {member.name}"
+            self._halt(f"{cause}, so its health proves nothing", needs_apply=True)
+        elif health is not None:
             self._judge.checked(member, health)
         elif request is not None and request.path and member.state in WATCHED:
             self._judge.rule(member, State.FAILED, "was cancelled")

@@ -6,6 +6,8 @@ from typing import Literal, Protocol, TypeAlias
 
 import msgspec
 
+from preflight.notes.answers import Standing
+
 Stage: TypeAlias = Literal["connect", "offline", "online", "turn"]
 """A target is about to connect, has gone offline, has come online, or waits to be called."""
 Answer: TypeAlias = Literal["go", "wait", "stop"]
@@ -34,8 +36,7 @@ class Findings(msgspec.Struct, frozen=True, kw_only=True):
     has: list[TaskChange] = []
     done: frozenset[str] = frozenset()  # the tasks that a retried run has completed
     checks: frozenset[str] = frozenset()  # digests of its health checks and of their variables
-    broken_at: str = ""  # from its note: when a rollout of another controller broke it
-    passed_at: str = ""  # and when a rollout last left it healthy
+    noted: Standing = Standing()
 
 
 class Gate(Protocol):

@@ -87,13 +87,6 @@ class Members:
     def count(self, *states: State) -> int:
         return sum(len(self._by_state[state]) for state in states)
 
-    def resume_broken(self) -> None:
-        """Rule 5, by the targets' notes. It ends once a later rollout has gone on without them."""
-        latest = max((member.findings.passed_at for member in self), default="")
-        for member in self.having(State.QUEUED):
-            if member.findings.broken_at and member.findings.broken_at >= latest:
-                member.is_resumed = True
-
     def move(self, member: Member, state: State) -> None:
         del self._by_state[member.state][member.name]
         self._by_state[state][member.name] = member

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from preflight.errors import ConfigError
+from preflight.notes.storage import Due
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
@@ -62,6 +63,7 @@ class StateMerger:
         self._is_alive = is_alive
         self._others = others
         self._definitions = definitions
+        self.done_elsewhere: dict[str, set[Due]] = {}  # by target
 
     def read(self, target: str) -> PlaybookState:
         """Return the stored state. Raises :class:`ConfigError`."""
@@ -135,10 +137,10 @@ class StateMerger:
         self, stored: PlaybookState, progress: TargetProgress, foreign: set[Trigger]
     ) -> PlaybookState:
         owner = "" if progress.finished else self._owner
-        triggers = foreign | {
-            self._handlers.trigger(handler, cause, owner, progress.items(handler, cause))
-            for handler, cause in progress.triggers.copy()
-        }
+        triggers = set(foreign)
+        for due in progress.own_triggers(self._owner.partition("/")[0]):
+            items = progress.items(due.handler, due.cause)
+            triggers.add(self._handlers.trigger(due.handler, due.cause, owner, items, (), due.run))
         for handler, backlog in progress.due_items.copy().items():
             if remaining := backlog.remaining():
                 cause = self._tasks[handler].on_change[0]
@@ -181,10 +183,17 @@ class StateMerger:
             if self._is_alive(trigger.owner):
                 triggers.add(trigger)
             elif released := self._handlers.released(trigger, state):
-                triggers.update(released)
+                triggers.update(each for each in released if not self._is_done(each, state.target))
             else:
                 warnings.append(
                     f"on_change task {trigger.name!r} was due on {state.target} but is no longer "
                     "in the playbook: run it manually if it is still needed"
                 )
         return triggers, warnings
+
+    def _is_done(self, trigger: Trigger, target: str) -> bool:
+        """Another controller cannot have known which loop items were due."""
+        due = Due(trigger.handler, trigger.cause, trigger.run_id)
+        task = self._tasks[trigger.handler]
+        by_item = trigger.items or trigger.due_items or (task.for_each and task.when is not None)
+        return due in self.done_elsewhere.get(target, ()) and not by_item

@@ -68,6 +68,7 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
     definition: str = ""
     cause: str = ""
     owner: str = ""
+    run_id: str = ""  # the id under which the target's note has it
     items: tuple[str, ...] = ()
     due_items: tuple[str, ...] = ()
 

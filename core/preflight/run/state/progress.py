@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import msgspec
 
+from preflight.notes.storage import Due
 from preflight.run.state.model import PartialApply, TaskState, Trigger
 
 MAX_ABSENT = 10_000
@@ -60,6 +61,8 @@ class TargetProgress(msgspec.Struct):
     """Triggers that only a review or a note implies. They are dropped if the target is refused."""
     triggers: set[tuple[str, str]] = set()
     """The handler and the cause of each trigger that this run owns."""
+    origins: dict[tuple[str, str], str] = {}
+    """The run that left each adopted trigger, unless this run has renewed it."""
     due: set[str] = set()
     """The handlers that must run in this run."""
     maybe_changed: set[str] = set()
@@ -91,9 +94,15 @@ class TargetProgress(msgspec.Struct):
                     continue
                 causes = self.adopted.setdefault(handler, {})
                 causes.setdefault(trigger.cause, []).extend(trigger.items)
-                self.triggers.add((handler, trigger.cause))
+                key = handler, trigger.cause
+                self.origins[key] = "" if key in self.triggers else trigger.run_id
+                self.triggers.add(key)
                 self.maybe_changed.add(trigger.cause)
                 self.due.add(handler)
+
+    def own_triggers(self, run_id: str) -> list[Due]:
+        runs = {key: self.origins.get(key) or run_id for key in self.triggers.copy()}
+        return [Due(handler, cause, run) for (handler, cause), run in runs.items()]
 
     def taken_over(self) -> dict[str, list[PartialApply]]:
         """Return the half-applied tasks of other playbooks that this run has begun or finished."""

@@ -40,6 +40,8 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight.interfaces.effects import GuardPath
+from preflight.notes.answers import Recalled
+from preflight.notes.storage import Due
 from preflight.plan.review import Review
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import CONTENT_SUFFIX, Digests
@@ -111,6 +113,7 @@ class StateRecorder:
             definitions=definitions,
         )
         self._is_active = is_active
+        self._run_id = run_id
         self._emit = emit
         self._review = review
         self._halted_on = halted_on
@@ -137,14 +140,15 @@ class StateRecorder:
             self._save(event.target)
             del self._progress[event.target]
 
-    async def triggers(self, target: str) -> list[tuple[str, str]]:
-        """Return the handler and the cause of each trigger that is left, of any run."""
-        own = self._progress[target].triggers
+    async def triggers(self, target: str) -> list[Due]:
+        """Return the triggers that are left, of any run."""
+        own = self._progress[target].own_triggers(self._run_id)
         try:
             stored, _ = self._files.foreign_triggers(self._files.read(target))
         except ConfigError:  # reported when the state is saved
-            return [*own]
-        return [*own, *((each.handler, each.cause) for each in stored if not each.due_items)]
+            return own
+        whole = (each for each in stored if not each.due_items)
+        return own + [Due(each.handler, each.cause, each.run_id or self._run_id) for each in whole]
 
     async def unfinished(self, target: str) -> UnfinishedWork:
         """Return what earlier runs have left half applied or running."""
@@ -182,12 +186,12 @@ class StateRecorder:
         """Save the task's triggers and in-progress mark. Return why they are not saved."""
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
+        renewed = self._handlers.by_cause.get(task, ())
+        progress.origins = {k: run for k, run in progress.origins.items() if k[0] not in renewed}
         if paths:
             progress.half_made.setdefault(task, Backlog()).added.update(paths)
         handlers = {
-            handler
-            for handler in self._handlers.by_cause.get(task, ())
-            if handler not in progress.due or task in self._tasks[handler].reads
+            key for key in renewed if key not in progress.due or task in self._tasks[key].reads
         }
         progress.triggers.update({(handler, task) for handler in handlers})
         if task in self._guarded_tasks:
@@ -203,9 +207,11 @@ class StateRecorder:
         self._progress[target].found_done[task] = list(items.values())
 
     async def adopt(
-        self, target: str, handler: str, noted: list[str] | None = None
+        self, target: str, handler: str, noted: Recalled
     ) -> dict[str, list[str]] | None:
         """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
+        self._files.done_elsewhere.setdefault(target, set()).update(noted.done)
+        is_halted_on = target in self._halted_on and not noted.is_newer
         progress = self._progress[target]
         try:
             state = self._files.read(target)
@@ -221,7 +227,7 @@ class StateRecorder:
                 self._warn(
                     target, progress, self._write(target, progress, handler_to_adopt=handler)
                 )
-        elif target in self._halted_on and self._was_edited(state.tasks.get(handler)):
+        elif is_halted_on and self._was_edited(state.tasks.get(handler)):
             progress.due.add(handler)
             progress.adopted.setdefault(
                 handler, {key: [] for key in self._tasks[handler].on_change}
@@ -231,8 +237,8 @@ class StateRecorder:
         elif handler not in progress.adopted and handler not in progress.due_items:
             task, done = self._tasks[handler], progress.found_done
             owned = {trigger.cause for trigger in triggers if trigger.handler == handler}
-            causes = {cause: done.get(cause, []) for cause in noted or () if cause not in owned}
-            if self._review and noted is None:
+            causes = {key: done.get(key, []) for key in noted.causes or () if key not in owned}
+            if self._review and noted.causes is None:
                 causes = approved_causes(self._review, task, state, done)
             if causes:
                 progress.due.add(handler)

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
-from pathlib import Path
+from collections.abc import Collection, Mapping, Sequence
 
-from preflight.errors import ConfigError
 from preflight.plan.review import Fingerprint, Review
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
-from preflight.run.state.files import StatePaths, read_state, read_target_name
 from preflight.run.state.model import PlaybookState, Trigger
 
 
@@ -46,6 +42,7 @@ class Handlers:
         owner: str = "",
         items: Collection[str] = (),
         due_items: Sequence[str] = (),
+        run_id: str = "",
     ) -> Trigger:
         """Build a trigger with enough detail to find its handler after a rename."""
         task = self._tasks[handler]
@@ -55,6 +52,7 @@ class Handlers:
             definition=self._definitions[handler],
             cause=cause,
             owner=owner,
+            run_id=run_id,
             items=tuple(sorted(set(items))) if cause in task.reads else (),
             due_items=tuple(due_items) if keeps_due_items(task) else (),
         )
@@ -64,10 +62,9 @@ class Handlers:
 
     def released(self, trigger: Trigger, state: PlaybookState) -> list[Trigger]:
         """Return a stored trigger without its owner, for each handler that :meth:`find` finds."""
-        handlers = self.find(trigger, state)
         return [
-            self.trigger(key, trigger.cause, items=trigger.items, due_items=trigger.due_items)
-            for key in handlers
+            self.trigger(key, trigger.cause, "", trigger.items, trigger.due_items, trigger.run_id)
+            for key in self.find(trigger, state)
         ]
 
     def find(self, trigger: Trigger, state: PlaybookState) -> list[str]:
@@ -114,33 +111,3 @@ def _was_not_needed(review: Review, cause: str, state: PlaybookState) -> bool:
     if shown is None or shown.showed_change or last is None:
         return False
     return last.status == "ok" and last.at > review.checked_at
-
-
-def abandoned_triggers(
-    paths: StatePaths,
-    digests: Digests,
-    *,
-    root: Path,
-    current: str,
-    inventory: Collection[str],
-    targets: Collection[str],
-) -> Iterator[str]:
-    """Yield a warning for handlers that are due under a playbook or target name that is gone.
-
-    Playbook names are relative to ``root``. This run applies the playbook ``current``, which in a
-    bundle is no file, to ``targets``.
-    """
-    for target in paths.stored_targets():
-        is_known = target in inventory
-        if is_known and target not in targets:
-            continue
-        for playbook, path in paths.stored_playbooks(target).items():
-            if is_known and (playbook == current or (root / playbook).exists()):
-                continue
-            with suppress(ConfigError):  # `state show` reports damaged files
-                if due := read_state(path, read_target_name(path), digests).due:
-                    missing = f"playbook {playbook}" if is_known else "that target"
-                    yield (
-                        f"on_change tasks are still due on {target} ({', '.join(due)}), but "
-                        f"{missing} was not found: apply it under its old name, or delete {path}"
-                    )

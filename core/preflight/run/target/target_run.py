@@ -59,7 +59,7 @@ class TargetRun:
         self._name = plan.host.name
         self._report = TargetReport(plan, context)
         self.health = self._report.health
-        self._note = NoteKeeper(context.notes)
+        self._note = NoteKeeper(context.notes, self._report.warn)
         self._turn: Turn | None = None  # in a rollout
 
     @property
@@ -168,7 +168,8 @@ class TargetRun:
     async def _settle_note(self) -> None:
         if self._context.state and self._note.has_handlers:
             left = await self._context.state.triggers(self._name)
-            await self._unless_cancelled(partial(self._note.settle, left))
+            statuses = self._report.outcomes.statuses
+            await self._unless_cancelled(partial(self._note.settle, left, statuses))
 
     async def _check_first(
         self, first: FirstCheck, context: TargetContext, turn: Turn
@@ -238,8 +239,9 @@ class TargetRun:
             return self._report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
-        if health:
-            await self._unless_cancelled(partial(self._note.note_health, health, self.health))
+        with suppress(Stopped):
+            async with context.control.scope(self._name):
+                health = health and await self._note.note_health(health, self.health)
         return health and self._report.report_health(health)
 
     @asynccontextmanager

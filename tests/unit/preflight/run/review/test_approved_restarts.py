@@ -69,6 +69,24 @@ async def test_failed_restart_outlasts_checks_and_other_tags_in_fresh_checkouts(
         assert site.read("log") == log
 
 
+@pytest.mark.parametrize("is_due_again", [False, True])
+async def test_restart_by_another_controller_settles_only_what_was_noted(
+    site, monkeypatch, is_due_again
+):
+    site.playbook(PLAIN)
+    await fail_to_restart(site)
+    records = (site.folder / ".preflight").rename(site.folder / "records")
+    await site.run()
+    forget(site)
+    records.rename(site.folder / ".preflight")
+    if is_due_again:
+        site.write("page", "old")
+        with monkeypatch.context() as patch:
+            patch.setenv("XDG_STATE_HOME", "/dev/null")  # the target can keep no note
+            await fail_to_restart(site)
+    assert ((await site.run()).code, site.read("log")) == (0, "bb" if is_due_again else "b")
+
+
 async def test_only_an_apply_with_handlers_leaves_a_note_and_needs_none(site, monkeypatch):
     folder = site.folder / "notes"
     monkeypatch.setenv("XDG_STATE_HOME", str(folder))

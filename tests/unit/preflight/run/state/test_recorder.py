@@ -5,15 +5,16 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
+from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.errors import Reason
 from preflight.events import Counts, ItemFinished, TargetFinished, TaskFinished, TaskStarted
 from preflight.modules.support.effects import guard_path_of
+from preflight.notes.answers import Recalled
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import PlaybookState
 from preflight.run.state.recorder import StateRecorder
-from preflight.run.state.triggers import abandoned_triggers
 from tests.support.waiting import default_timeout
 
 DIGESTS = Digests(b"key")
@@ -86,7 +87,7 @@ class Run:
         self.recorder(TargetFinished(target="pc", status="ok", counts=Counts()))
 
     async def is_due(self, handler="restart"):
-        return await self.recorder.adopt("pc", handler) is not None
+        return await self.recorder.adopt("pc", handler, Recalled()) is not None
 
     async def unfinished(self):
         return (await self.recorder.unfinished("pc")).half_applied
@@ -144,7 +145,7 @@ async def test_one_changed_item_keeps_the_trigger_of_a_failed_loop(tmp_path):
     run.finish("conf", "failed")
     run.end()
     later = Run(tmp_path, [CONF, replace(RESTART, reads={"conf": "made"})])
-    assert await later.recorder.adopt("pc", "restart") == {"conf": ["a", "c"]}
+    assert await later.recorder.adopt("pc", "restart", Recalled()) == {"conf": ["a", "c"]}
 
 
 @pytest.mark.parametrize("status", ["ok", "changed", "failed", "ignored", "cancelled", "skipped"])
@@ -338,7 +339,7 @@ async def test_second_cause_is_saved_only_if_the_handler_reads_its_result(tmp_pa
     run = Run(tmp_path, tasks)
     await run.apply("conf")
     await run.apply("key")
-    assert sorted(await Run(tmp_path, tasks).recorder.adopt("pc", "restart")) == causes
+    assert sorted(await Run(tmp_path, tasks).recorder.adopt("pc", "restart", Recalled())) == causes
 
 
 async def test_each_handler_has_its_own_trigger(tmp_path):
