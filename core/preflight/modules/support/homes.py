@@ -11,7 +11,8 @@ from preflight.scripting.posix import compact
 FIND_HEIR = compact(r"""
 find_heir() {
   heir=
-  [ ! -O . ] && [ -w . ] && [ "$(id -u)" = 0 ] || return 0
+  # Root owns /, so other accounts are spared a process.
+  [ ! -O . ] && [ -w . ] && [ -O / ] && [ "$(id -u)" = 0 ] || return 0
   heir=$(ls -ldn . | {
     read -r _ _ uid gid _
     case $PWD in */home/* | /Users/*) ;; *)
