@@ -79,6 +79,8 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
     result = f"ok; targets {targets}, tasks {len(playbook.main_tasks)}"
     if playbook.has_health:
         result += f", health checks {len(playbook.tasks) - len(playbook.main_tasks)}"
+    if prepared.vault.entries and not prepared.vault.has_identity:
+        result += "; secrets not decrypted (no key)"
     if playbook.empty_reason:
         result = f"nothing to do: {playbook.empty_reason}"
         if args.strict:  # a run warns about it

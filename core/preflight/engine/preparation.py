@@ -67,6 +67,7 @@ from preflight.system.listing import first_few
 from preflight.validation.ambiguous_or import ambiguous_ors
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
+from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
@@ -211,6 +212,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
         warnings += ambiguous_ors(self.playbook, self.plans)
+        warnings += silent_mistakes(self.playbook, self.project, self.plans)
         warnings += shadowed_vars(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += misspelt_inventory_names(self.playbook, self.project)

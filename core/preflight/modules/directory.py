@@ -14,12 +14,13 @@ Missing parent folders are created. They normally belong to the account that run
 already belongs to that owner.
 
 What root creates in an account's home belongs to that account, unless you set `owner`, `group` or a
-private `mode`, or the folder above is root's.
+file's private `mode`, or the folder above is root's.
 """
 
 from __future__ import annotations
 
 import posixpath
+import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Literal
@@ -62,11 +63,13 @@ from preflight.modules.support.params import (
     refuse_windows_path,
     validate_access,
 )
-from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.permissions import Permissions, reserved_warning
 from preflight.modules.support.script_output import assign
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.project.playbook.model import TaskSpec
+from preflight.redaction import is_private_mode
 
+_HIDDEN_IN_HOME = re.compile(r"/(home|Users)/(?!root/)[^/]+/\.")
 # The target repeats the test, because only it can resolve links in the parents.
 _GUARD = r"""
 refuse() { echo "it {message}" >&2; exit 3; }
@@ -160,9 +163,15 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         return Diff(changes=changes, message=message, reusable=True, footprint=footprint)
 
     def warnings(
-        self, params: DirectoryParams, state: PathState, diff: Diff, _ctx: TaskContext
+        self, params: DirectoryParams, state: PathState, _diff: Diff, _ctx: TaskContext
     ) -> Sequence[str]:
-        return params.permissions.heir_warnings(params.path, state.heir) if diff.changes else []
+        """Warn if an account is locked out of an existing folder such as its ``.cache``."""
+        permissions = params.permissions
+        if params.ensure == "absent" or permissions.owner or permissions.group:
+            return []
+        is_locked = state.uid == "0" and is_private_mode(permissions.mode)
+        is_accounts = _HIDDEN_IN_HOME.search(state.real_path)
+        return [reserved_warning(params.path)] if is_locked and is_accounts else []
 
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
@@ -175,7 +184,7 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             verb = "change" if state.exists else "create"
             script = permissions.parents_script(path) if state.missing_parents else ""
             mkdir, rest = f"mkdir -p -- {quote_path(path)}", permissions.apply_script(path)
-            rest = permissions.hand_over_script(state) + rest
+            rest = permissions.hand_over_script(state, is_folder=True) + rest
             script += f"{mkdir} || exit 1\n{rest}" if rest else mkdir
         error = f"cannot {verb} {path}"
         after = await self.run_change(

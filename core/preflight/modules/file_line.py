@@ -314,6 +314,9 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         if file.kind == "missing" and not (is_intended or _may_appear(file, ctx)):
             fix = "check the path, or set create: true if that is intended"
             warnings.append(f"{path} does not exist, so the edit creates it: {fix}")
+        if _exposes_secret(params, file, ctx):
+            fix = 'first add a file task with mode: "0600" and create_only: true'
+            warnings.append(f"{path} gets a secret, but its mode lets every account read it: {fix}")
         return warnings
 
     def forecast(
@@ -380,6 +383,14 @@ async def text_file(
         content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
         file = msgspec.structs.replace(file, content=content)
     return TextFile(path, file, params)
+
+
+def _exposes_secret(params: FileLineParams, file: PathState, ctx: TaskContext) -> bool:
+    """Return whether a secret goes into a public file. Validation covers ``create: true``."""
+    if not ctx.used_secrets or params.ensure == "absent" or params.create:
+        return False
+    may_get_mode = any(touch.resource in file.resources for touch in ctx.unapplied)
+    return not (file.private or may_get_mode or is_windows(ctx))
 
 
 def _may_appear(file: PathState, ctx: TaskContext) -> bool:

@@ -27,7 +27,9 @@ _WORLD_READABLE = (
     "the file will contain a secret and be readable by every account: "
     "set mode: '0600', or another explicit mode"
 )
+_LINE_HINT = ", in an earlier file task with create_only: true"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
+_CONTENT_PARAMS = ("content", "line", "block", "replace")
 _MAX_ITEMS = 1000  # secrets that only later loop items name are decrypted on use
 
 _Render = Callable[[str, Scope], Rendered]
@@ -89,10 +91,9 @@ def world_readable_warnings(
     plans = list(plans)
     if not entries:
         return []
-    message = _WORLD_READABLE
-    if any(plan.host.transport == "winrm" for plan in plans):
-        message += _WINDOWS_HINT
-    remaining = [task for task in playbook.tasks if _has_default_mode(task)]
+    hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
+    with_mode = {str(task.params.get("dest")) for task in playbook.tasks if task.params.get("mode")}
+    remaining = [task for task in playbook.tasks if _has_default_mode(task, with_mode)]
     exposed: list[TaskSpec] = []
     texts, joiner = TaskTexts(playbook), TextJoiner()
     for plan in plans:
@@ -103,11 +104,18 @@ def world_readable_warnings(
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
                 exposed.append(task)
                 remaining.remove(task)
-    return [task.problem(message) for task in exposed]
+    return [
+        task.problem(_WORLD_READABLE + ("" if task.module == "file" else _LINE_HINT) + hint)
+        for task in exposed
+    ]
 
 
-def _has_default_mode(task: TaskSpec) -> bool:
-    """Return whether a task may create a world-readable file."""
+def _has_default_mode(task: TaskSpec, with_mode: Collection[str]) -> bool:
+    """Return whether a task may create a world-readable file, given the paths that get a mode."""
+    if task.module == "file_line":
+        path, create = str(task.params.get("path")), task.params.get("create")
+        creates = create not in (None, False, "no") and task.params.get("ensure") != "absent"
+        return creates and path not in with_mode and not _DRIVE.match(path)
     dest = str(task.params.get("dest"))
     return task.module == "file" and task.params.get("mode") is None and not _DRIVE.match(dest)
 
@@ -154,7 +162,8 @@ class _UsageScanner:
         """Return whether the file that a task writes contains a secret."""
         if not self.may_use_secret(task) or not self._may_run_on_posix(task):
             return False
-        content, template = task.params.get("content"), self._texts.template(task)
+        content = next(filter(None, map(task.params.get, _CONTENT_PARAMS)), None)
+        template = self._texts.template(task)
         for scope in self._item_scopes(task):
             for source, rendered in (
                 (content, self._renderer.value(content, scope)),

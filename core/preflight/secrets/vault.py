@@ -213,6 +213,14 @@ class Vault:
             raise secret_error(f"the secret {name!r}: your key cannot decrypt {path}; {remedy}")
         raise secret_error(f"the secret {name!r}: {path} is damaged, or is not an age file")
 
+    @property
+    def has_identity(self) -> bool:
+        """Whether a key was passed, or the project's is on this machine. It may be invalid."""
+        own = self._config.identity
+        if self._identity or not own:
+            return bool(self._identity)
+        return is_key(own) or os.path.lexists(resolve_path(self.folder, own))
+
     def keys(self) -> list[Key]:
         """Return the user's private keys, prompting for a passphrase only the first time."""
         if self._keys is None:

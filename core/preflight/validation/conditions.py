@@ -6,7 +6,7 @@ Imported on first use, because it needs Jinja.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 
 from jinja2 import nodes
@@ -22,8 +22,10 @@ from preflight.project.templating.references import (
     mentioned_paths,
     operands,
     optional_names,
+    unknown_facts,
 )
 from preflight.project.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
+from preflight.project.templating.template import mentioned_vars
 
 _BOOLEAN_WORDS = ("", "true", "false", "yes", "no", "on", "off", "0", "1")
 _STAT_FLAGS = ("exists", "isreg", "isdir", "islnk")
@@ -181,6 +183,52 @@ def version_mistakes(text: Text) -> Iterator[str]:
                 yield f"version has no operator {node.value!r}: use {', '.join(VERSION_OPERATORS)}"
 
 
+def misspelt_optional_facts(text: Text) -> Iterator[str]:
+    """Warn about a fact that has a fallback and does not exist, but resembles one that does."""
+    for node in _optional_values(text):
+        yield from (message for message in unknown_facts(node) if "did you mean" in message)
+
+
+def optional_vars(text: Text) -> set[tuple[str, ...]]:
+    """Return the variables that have a default, or are tested for being defined."""
+    return _variables(text, _optional_values(text))
+
+
+def multiplied_vars(text: Text) -> set[tuple[str, ...]]:
+    """Return the variables that are operands of ``*``."""
+    products = _tree(text).find_all(nodes.Mul)
+    return _variables(text, (side for node in products for side in (node.left, node.right)))
+
+
+def json_vars(text: Text) -> set[tuple[str, ...]]:
+    """Return the variables that are written as JSON without a conversion."""
+    filters = _tree(text).find_all(nodes.Filter)
+    return _variables(text, (f.node for f in filters if f.name in ("tojson", "to_nice_json")))
+
+
+def _optional_values(text: Text) -> Iterator[nodes.Node]:
+    for node in _tree(text).find_all((nodes.Filter, nodes.Test)):
+        if node.name in ("default", "d", "defined", "undefined") and node.node:
+            yield node.node
+
+
+def _variables(text: Text, values: Iterable[nodes.Node | None]) -> set[tuple[str, ...]]:
+    """Return the variables among ``values``, and in the lists and maps among them."""
+    paths: set[tuple[str, ...]] = set()
+    for node in filter(None, values):
+        path = lookup_path(node)
+        if isinstance(node, nodes.Dict):
+            paths |= _variables(text, (pair.value for pair in node.items))
+        elif isinstance(node, nodes.List):
+            paths |= _variables(text, node.items)
+        elif path[:1] == ("vars",):
+            paths.add(path[1:])
+        elif text.file and path[:1] in mentioned_vars(text.text, names=text.names, file=True):
+            paths.add(path)
+    return {path for path in paths if path and path[0] not in text.inputs}
+
+
+@lru_cache(maxsize=64)
 def _tree(text: Text) -> nodes.Template:
     try:
         if text.file:

@@ -63,7 +63,9 @@ def plaintext_passwords(sources: Iterable[Source]) -> list[Problem]:
 def _try_decrypt(
     names: Sequence[str], vault: Vault, source: Source
 ) -> tuple[list[Problem], list[Problem]]:
-    """Return the decryption errors, and a warning if no key could be loaded."""
+    """Return the decryption errors, and a warning if the key cannot be loaded."""
+    if not vault.has_identity:  # as in the CI job of a pull request
+        return [], []
     unattended = vault.without_prompts()
     errors: list[Problem] = []
     try:

@@ -179,6 +179,25 @@ def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Ite
                 yield Problem(message, file=str(playbook.path))
 
 
+def hidden_typos(
+    path: tuple[str, ...], playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
+) -> Iterator[str]:
+    """Warn if a variable always takes its fallback, because its value has a misspelt name."""
+    templated = [plan for plan in plans if has_template(value_at(plan.vars, path))]
+    names = {name for plan in templated for name in _undefined(plan.vars, frozenset([path]))}
+    for name in sorted(names):
+        steps = tuple(name.split("."))
+        if any(steps[0] in (task.register, *_local_names(task)) for task in playbook.tasks):
+            continue
+        scopes = (merge_vars(project, host, playbook.vars, ()) for host in project.hosts)
+        if any(_value(scope, steps) is not _MISSING for scope in scopes):
+            continue
+        # In `url: "{{ my_url }}"`, the resemblance to the variable itself is no typo.
+        others = as_dict(value_at(templated[0].vars, steps[:-1])).keys() - {path[-1]}
+        if hint := did_you_mean(steps[-1], sorted(others)):
+            yield f"{'.'.join(path)} counts as undefined, because vars.{name} is not defined{hint}"
+
+
 def _local_names(step: TaskSpec | Action) -> Iterator[str]:
     """Yield the loop variables and action inputs that are in scope."""
     if isinstance(step, TaskSpec):

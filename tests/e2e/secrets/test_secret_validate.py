@@ -94,7 +94,7 @@ def test_unknown_secret_is_reported_at_the_action_call(tmp_path: Path, reference
 @pytest.mark.parametrize("output", ["text", "json"])
 def test_warnings_do_not_fail_validation(tmp_path: Path, output: str) -> None:
     make_project(tmp_path, {"a": "x"}, vars={"api_token": "abc123"})
-    (tmp_path / "key.txt").unlink()
+    (tmp_path / "key.txt").write_text("damaged")
     task = {"user": {"name": "x", "password": "hunter2"}, "become": {"password": "{{ vars.x }}"}}
     content = {"file": {"dest": "/x", "content": "secret:a", "mode": "0600"}}
     (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task, content]}, indent=1))
@@ -166,3 +166,12 @@ def test_a_single_recipient_is_one_key(tmp_path: Path) -> None:
     config.write_text(yaml.safe_dump(settings))
     (tmp_path / "site.yml").write_text("tasks: [{directory: {path: /tmp}}]\n")
     assert "is encrypted for 1 key, but" in preflight(tmp_path, "validate", "site.yml").err
+
+
+def test_strict_needs_no_key(tmp_path: Path) -> None:
+    make_project(tmp_path, {"a": "x"})
+    (tmp_path / "key.txt").unlink()
+    (tmp_path / "site.yml").write_text("tasks: [{file: {dest: /x, content: secret:a, mode: 0600}}]")
+    result = preflight(tmp_path, "validate", "site.yml", "--strict")
+    assert (result.code, result.err) == (0, "")
+    assert "secrets not decrypted (no key)" in result.out

@@ -84,6 +84,8 @@ async def test_password_authentication(servers: Servers) -> None:
     server = servers.isolated()
     async with ssh_target(server, "plain", private_key="", password=PASSWORD) as target:
         assert (await target.exec("id -un")).text == "plain\n"
+    message = await connect_error(ssh_target(server, "plain", private_key="", password="{{ a }}"))
+    assert "the password is a template" in message
     message = await connect_error(ssh_target(server, "plain", private_key="", password="wrong"))
     assert message == (
         f"authentication as plain refused by 127.0.0.1:{server.port}; offered: the password"

@@ -40,6 +40,7 @@ _ANSIBLE_MARKER = "# {mark} ANSIBLE MANAGED BLOCK"
 _REGEX_SYNTAX = re.compile(r"^\^|[= ]\.[*+]|\\s[*+]")
 _REGEX_ANCHOR = re.compile(r"^\^|\$$|\.[*+]|\\[][sdb.]")
 _BLANKS = re.compile(r"[ \t]+")
+_SEPARATOR = re.compile(r"(?<![ \t])[ \t]*([=:])[ \t]*")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
 _ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
 
@@ -259,6 +260,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             if chosen := self._choose(lines, section, found):
                 break
         warnings += self._anchor_warnings(lines, chosen)
+        if not any(_is_active(lines[index]) for index in chosen):
+            warnings += self._spacing_warnings(lines, stanza or sections[-1])
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
         position = chosen[0] if chosen else self._insert(lines, [self.line])
@@ -271,6 +274,21 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         elif conditional and conditional.start <= position <= conditional.stop:
             hint = "for a global setting, add match: first and before: 'Match *'"
             warnings.append(f"line {position + 1} applies only within a Match block: {hint}")
+
+    def _spacing_warnings(self, lines: list[str], section: range) -> list[str]:
+        """Warn about a setting that the pattern misses only by the spaces around ``=`` or ``:``."""
+        key = _SEPARATOR.split(self.line.strip(), maxsplit=1)[0]
+        respaced = {
+            _SEPARATOR.sub(form, lines[index], count=1): index
+            for index in section
+            if lines[index].lstrip().startswith(key) and _is_active(lines[index])
+            for form in (r"\1", r"\1 ", r" \1 ")
+        }
+        missed = [respaced[line] for line in self._matching(list(respaced))]
+        if not missed:
+            return []
+        problem = f"line {min(missed) + 1} has this setting with other spaces, so it is set twice"
+        return [f"{problem}: write the pattern with the file's spaces"]
 
     def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
         """Return the lines that become ``line``, given the matches of the pattern."""
@@ -335,7 +353,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """Return the lines that belong to the anchor, which are none if it is missing.
 
         Those are the lines above ``before``, or the lines from ``after`` to the next one that
-        starts with the same word, such as ``interface`` or ``Host``.
+        starts with the same word, such as ``interface`` or ``Host``, or to the end of its indented
+        block.
         """
         if not (self.after or self.before):
             return range(0)
@@ -347,12 +366,26 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return range(anchor + 1)
         if self.after.startswith("["):
             return self._section(lines)
-        keyword = _first_word(lines[anchor])
+        keyword, end = _first_word(lines[anchor]), self._block_end(lines, anchor)
         if keyword[:1].isalpha() and keyword != _first_word(self.line or self.like):
-            for index in range(anchor + 1, len(lines)):
+            for index in range(anchor + 1, end):
                 if _first_word(lines[index]) == keyword:
                     return range(anchor, index)
-        return range(anchor, len(lines))
+        return range(anchor, end)
+
+    def _block_end(self, lines: list[str], anchor: int) -> int:
+        """Return the end of the block indented below the anchor, or else of the file."""
+        if self.match in ("last", "all") or not _is_active(lines[anchor]):
+            return len(lines)
+        rest = [
+            i for i in range(anchor + 1, len(lines)) if lines[i].strip() and _is_active(lines[i])
+        ]
+        outer = [i for i in rest if _indentation(lines[i]) <= _indentation(lines[anchor])]
+        if not outer or outer[0] == rest[0]:
+            return len(lines)
+        siblings = [lines[index] for index in outer]
+        may_mean_sibling = self._matching(siblings) or any(map(self._equals, siblings))
+        return len(lines) if may_mean_sibling else outer[0]
 
     def _anchor_warnings(self, lines: list[str], affected: list[int]) -> list[str]:
         """Warn if the task settles for, edits or removes a line outside the anchor's stanza."""
@@ -429,6 +462,10 @@ def matches(pattern: str, line: str) -> bool:
 
 def _time_limit(characters: int) -> float:
     return REGEX_TIMEOUT_S * max(1, characters / 2**21)
+
+
+def _indentation(line: str) -> int:
+    return len(line) - len(line.lstrip())
 
 
 def _first_word(line: str) -> str:

@@ -53,6 +53,12 @@ cat <"$path" >"$copy" && keep_access "$path" "$copy" && try_chmod "$mode" "$copy
 """
 
 
+def reserved_warning(path: str) -> str:
+    """Return the warning about something private of root's in an account's home."""
+    problem = f"{path} is in an account's home, but its mode reserves it for root"
+    return f"{problem}: set owner to that account, or to root if that is intended"
+
+
 class Permissions(msgspec.Struct, frozen=True, kw_only=True):
     """Desired permissions; ``None`` leaves one unchanged. Owner and group are names or IDs."""
 
@@ -132,15 +138,15 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def allows_heir(self) -> bool:
-        """Whether a new entry may go to its heir. A private one may be root's secret."""
+        """Whether a new file may go to its heir. A private one may be root's secret."""
         mode = stat.S_IROTH if self.mode is None else self.mode
         is_plain = mode & (stat.S_IROTH | stat.S_ISUID) == stat.S_IROTH
         return is_plain and self.owner is None and self.group is None
 
-    def hand_over_script(self, state: PathState, name: str = "") -> str:
+    def hand_over_script(self, state: PathState, name: str = "", *, is_folder: bool = False) -> str:
         """Return the script that gives a new path and its new parents to their heir, if any.
 
-        ``name`` replaces the last part of the inspected path.
+        ``name`` replaces the last part of the inspected path. A folder goes whatever its mode.
         """
         if not state.heir:
             return ""
@@ -148,7 +154,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if ".." in rest.split("/"):  # which may lead out of the home
             return ""
         path, leaf = posixpath.split(posixpath.normpath(state.real_path))
-        if self.allows_heir:
+        if self.allows_heir or (is_folder and not (self.owner or self.group)):
             path += f"/{name or leaf}"
         # With an owner, parents_script may have given the parents another group.
         heir = state.heir.partition(":")[0] if self.owner else state.heir
@@ -158,8 +164,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         """Warn if only its mode keeps something new from the owner of the home."""
         if not heir or self.allows_heir or self.owner or self.group:
             return []
-        problem = f"{path} is in an account's home, but its mode reserves it for root"
-        return [f"{problem}: set owner to that account, or to root if that is intended"]
+        return [reserved_warning(path)]
 
     def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
         """Return the warnings for a file that is about to be written."""

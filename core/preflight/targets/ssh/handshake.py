@@ -15,6 +15,7 @@ import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
 from preflight.interfaces.target import WarningNotice
+from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import asyncssh, prefer_rsa_sha512
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.ssh.algorithms import algorithm_options
@@ -389,6 +390,7 @@ def _denied_message(login: Login) -> str:
     tried += ["the agent"] if credentials.agent else []
     tried += ["the password"] if credentials.password else []
     offered = ", ".join(tried) or "nothing: no private_key, password, agent or default key"
+    offered += password_hint(credentials.password)
     return f"authentication as {endpoint.username} refused by {endpoint}; offered: {offered}"
 
 

@@ -20,6 +20,7 @@ from winrm.exceptions import (
 )
 
 from preflight.errors import PreflightError, TargetError, TargetOfflineError, TargetUnreachable
+from preflight.project.untemplated import password_hint
 from preflight.targets.winrm.config import WinrmConfig
 
 SOAP_FAULTS = (WinRMOperationTimeoutError, WSManFaultError)
@@ -108,7 +109,7 @@ def classify(exc: Exception, config: WinrmConfig, *, established: bool) -> Prefl
         case _ if established:
             return TransientError(f"a request to {config} failed: {detail}")
         case AuthenticationError() | PermissionError():
-            return PermanentError(_describe_rejection(exc, config))
+            return PermanentError(_describe_rejection(exc, config) + password_hint(config.password))
         case KerberosTicketError():
             hint = "" if config.password else ": set password, or get a ticket with kinit"
             return PermanentError(
@@ -134,6 +135,7 @@ def _classify_fault(exc: WSManFaultError, config: WinrmConfig) -> PreflightError
             f"WinRM quota exceeded on {config}: {_QUOTAS[code]} (winrm get winrm/config/winrs)"
         )
     if code in _LOGIN_REJECTED:
+        reason += password_hint(config.password)
         return PermanentError(f"{config} refused the login of {config.username}: {reason}")
     if code == _ACCESS_DENIED:
         return AccessDeniedError(

@@ -46,6 +46,7 @@ def owners(*paths):
         ("file", "dest", {"src": "large"}),
         ("file_line", "path", {"line": "x", "create": True}),
         ("directory", "path", {}),
+        ("directory", "path", {"mode": "0700"}),
         ("sync", "dest", {"src": "tree"}),
         ("archive", "dest", {"src": "tree.tar"}),
         ("symlink", "path", {"to": "nowhere", "force": True}),
@@ -148,3 +149,27 @@ async def test_user_data_that_overrides_the_host_name(bench, warnings, monkeypat
     monkeypatch.setattr("preflight.modules.hostname._USER_DATA", f"{bench.folder}/user-data")
     await bench.check("hostname", name="lobby-7")
     assert len(warnings) == count
+
+
+@needs_root
+async def test_a_private_folder_of_root_in_a_home(bench, home, warnings):
+    path = home / ".cache"
+    await bench.converge("directory", path=str(path), mode="0700", owner="root")
+    assert owners(path) == {ROOT}
+    assert not warnings
+    await bench.check("directory", path=str(path), mode="0700")
+    assert "reserves it for root" in warnings[0]
+
+
+async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings):
+    path = f"{bench.folder}/conf.d/login"
+    await bench.converge("file", dest=path, mode="0600", create_only=True)
+    bench.change_context(used_secrets=["db"])
+    await bench.converge("file_line", path=path, line="x")
+    assert not warnings
+    Path(path).chmod(0o644)
+    for each in (path, f"{path}2"):
+        await bench.check("file_line", path=each, line="y")
+    bench.change_context(unapplied=touches_of([Change(path=f"{path} (mode)", after="0600")]))
+    await bench.check("file_line", path=path, line="y")
+    assert ["gets a secret" in warning for warning in warnings] == [True, True]

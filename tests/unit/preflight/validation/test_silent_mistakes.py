@@ -1,0 +1,45 @@
+"""A template that renders, but not as it was meant, gets a warning."""
+
+import pytest
+
+from preflight.engine.preparation import prepare
+from preflight.request import Request
+
+VARS = """vars: {mute: no, lang: 'no', z: 1.50, n: 2, dash: '-', page: {sound: off}, host: a,
+  url: 'http://{{ hots }}/', proxy: '{{ my_proxy }}', pw: secret:db}
+"""
+
+
+def warnings(folder, tasks):
+    (folder / "preflight.yml").write_text("secrets: {entries: {db: {file: db.age}}}")
+    (folder / "site.yml").write_text(f"{VARS}tasks: [{tasks}]")
+    return [
+        warning.message for warning in prepare(Request(playbook=folder / "site.yml")).warnings()
+    ]
+
+
+@pytest.mark.parametrize(
+    ("expression", "expected"),
+    [
+        ("{'a': [mute]} | tojson", 'mute becomes the text "no"'),
+        ("page | to_nice_json", "page.sound becomes"),
+        ("z * 2", "write z | float"),
+        ("url | default('x')", "did you mean 'host'"),
+        ("facts.os.famly | d('x')", "did you mean 'family'"),
+        ("[lang, mute | bool, z] | tojson", None),
+        ("[z | float * n, dash * 3]", None),
+        ("[proxy | d(1), hosts | d(1), facts.own.x | d(1)]", None),
+    ],
+)
+def test_warning(tmp_path, expression, expected):
+    template = "{{ " + expression + " }}"
+    (tmp_path / "t.j2").write_text(template)
+    for source in (f'content: "{template}"', "content_template: t.j2"):
+        found = warnings(tmp_path, "{file: {dest: /opt/a, " + source + "}}")
+        assert [expected in text for text in found] == ([True] if expected else [])
+
+
+def test_a_line_with_a_secret_needs_a_file_with_a_mode(tmp_path):
+    edit = "{file_line: {path: /opt/a, create: true, line: 'pw={{ pw }}'}}"
+    assert ["earlier file task" in text for text in warnings(tmp_path, edit)] == [True]
+    assert not warnings(tmp_path, "{file: {dest: /opt/a, mode: '0600', create_only: true}}," + edit)
