@@ -33,11 +33,11 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
         git(source, "commit", "-qm", text)
         return git(source, "rev-parse", "HEAD")
 
-    async def sync(**inputs):
+    async def sync(run=bench.converge, **inputs):
         inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest), **inputs}
         env = {f"SYNC_{name}": value for name, value in inputs.items()}
         env |= {"GIT_ALLOW_PROTOCOL": "file", "GIT_LFS_SKIP_SMUDGE": "1"}
-        await bench.converge("powershell", file=SYNC, check_file=SYNC, args=["sync"], env=env)
+        return await run("powershell", file=SYNC, check_file=SYNC, args=["sync"], env=env)
 
     source.mkdir()
     git(source, "init", "-q", "-b", "main")
@@ -45,12 +45,20 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     git(source, "tag", "-a", "v1", "-m", "v1")
     await sync()
     assert (dest / "a.txt").read_text() == "one"
+    (source / "é b").write_text("theirs")
+    (dest / "é b").write_text("ours")
+    commit("added")
+    await sync()
+    assert (dest / ".git/preflight-discarded/1/é b").read_text() == "ours"
+    (source / "é b").unlink()
     second = commit("two")
     await sync(REF="main")
     assert git(dest, "symbolic-ref", "--short", "HEAD") == "main"
     (dest / "a.txt").write_text("changed by hand")
     (dest / "stray").write_text("x")
+    assert (await sync(bench.check)).message.endswith(f"discards {dest}/a.txt")
     await sync(CLEAN="true")
+    assert (dest / ".git/preflight-discarded/2/a.txt").read_text() == "changed by hand"
     assert sorted(os.listdir(dest)) == [".git", "a.txt"]
     await sync(REF="v1")
     assert git(dest, "rev-parse", "HEAD") == first

@@ -64,6 +64,7 @@ from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
+from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ambiguous_or import ambiguous_ors
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
@@ -218,6 +219,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             warnings += misspelt_inventory_names(self.playbook, self.project)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
+        warnings += unexpanded_paths(self.plans)
         warnings += self.conflicts.warnings
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names

@@ -20,7 +20,7 @@ Each job is marked with the comment `# preflight: NAME`. If the same line exists
 job of that name, the task uses it instead of adding another. It also restores a job that
 someone has commented out.
 
-Write `job` as you would in a shell. cron treats `%` specially, but the task escapes it for you.
+`job` runs in `sh`, with a short `PATH`. The task escapes `%`, which cron treats specially.
 
 A range cannot span midnight, so write the night as `22-23,0-6`.
 
@@ -57,6 +57,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.modules.support.shell_syntax import bare_programs, bash_syntax
 from preflight.project.playbook.model import TaskSpec
 
 _MAX_COMMAND_BYTES = 990  # cron rejects the whole file for a command of about 1000 bytes
@@ -71,6 +72,7 @@ _TIME_FIELDS = (
     ("day of the week", range(8), _WEEKDAYS),
 )
 _TIME_RANGE = re.compile(r"(?:\*|(\w{1,3})-(\w{1,3}))(?:/([0-9]{1,2}))?|(\w{1,3})", re.ASCII)
+_MAY_SET_PATH = re.compile(r"\bPATH=|(^|[;&])\s*(\.|source)\s")
 _JOB_LINE = re.compile(r"#?\s*(@\w+|[\d*]\S*(\s+\S+){4})\s")
 
 _CRONTAB = """
@@ -80,6 +82,15 @@ need crontab id
 _INSPECT = """
 echo "account=${user:-$(id -un)}"
 [ -z "$user" ] || id -u "$user" >/dev/null 2>&1 || echo unknown_account=true
+/bin/sh -c '[ -z "$BASH_VERSION" ]' || echo sh_is_bash=true
+# Debian's cron searches only /usr/bin and /bin, unless PAM gives it a PATH, as on Ubuntu.
+if [ -e /etc/debian_version ] && ! grep -qs '^PATH=' /etc/environment; then
+  for file in /usr/local/sbin/* /usr/local/bin/* /usr/sbin/* /sbin/*; do
+    case " $programs " in *" ${file##*/} "*)
+      (PATH=/usr/bin:/bin; command -v "${file##*/}" >/dev/null) || { echo "off_path=$file"; break; }
+    esac
+  done
+fi
 """
 # Any failure but a missing crontab must stop the task, or it would overwrite the entries.
 _READ_CRONTAB = """
@@ -168,6 +179,8 @@ class Crontab(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     account: str
     unknown_account: bool = False
+    sh_is_bash: bool = False
+    off_path: str = ""  # a program of the job that cron's default PATH lacks
 
 
 def bind_cron(args: Args) -> CronParams:
@@ -292,6 +305,17 @@ def _shown(lines: list[str]) -> str | None:
     return text.encode(errors="surrogateescape").decode(errors="replace") or None
 
 
+def _is_set(variable: str, params: CronParams, crontab: Crontab, ctx: TaskContext) -> bool:
+    """Return whether the job's crontab overrides a default of cron, or a task will make it."""
+    if re.search(rf"(?m)^\s*{variable}\s*=(?!\W*/bin/sh\b)", crontab.text):
+        return True
+    return any(
+        claim.subject[:2] == ("cron variable", variable) and claim.subject[-1] == params.file
+        for effects in ctx.planned_effects()
+        for claim in effects.claims or ()
+    )
+
+
 class CronModule(StateModule[CronParams, Crontab]):
     def bind(self, args: Args) -> CronParams:
         return bind_cron(args)
@@ -303,7 +327,9 @@ class CronModule(StateModule[CronParams, Crontab]):
         return [path_resource(params.path) if params.file else ("crontab", crontab.account)]
 
     async def inspect(self, params: CronParams, ctx: TaskContext) -> Crontab:
-        script = NEED + assign(user=params.user, path=params.path) + _CRONTAB + _INSPECT
+        programs = " ".join(bare_programs(ctx.mask(params.job or "")))
+        variables = assign(user=params.user, path=params.path, programs=programs)
+        script = NEED + variables + _CRONTAB + _INSPECT
         result = await ctx.exec(script + (_READ_FILE if params.file else _READ_CRONTAB), short=True)
         problem = f"cannot edit {params.path or 'the crontab'}"
         expect(result, problem)
@@ -311,8 +337,28 @@ class CronModule(StateModule[CronParams, Crontab]):
             raise ModuleError(f"{problem}: it is larger than 1 MiB")
         head, _, text = result.stdout.decode(errors="surrogateescape").partition("\ncontent:\n")
         values = fields(head)
-        unknown = "unknown_account" in values
-        return Crontab(text=text, account=values["account"], unknown_account=unknown)
+        return Crontab(
+            text=text,
+            account=values["account"],
+            unknown_account="unknown_account" in values,
+            sh_is_bash="sh_is_bash" in values,
+            off_path=values.get("off_path", ""),
+        )
+
+    def warnings(
+        self, params: CronParams, crontab: Crontab, _diff: Diff, ctx: TaskContext
+    ) -> list[str]:
+        """Warn about a job that works in a terminal, but not with cron's shell and PATH."""
+        if params.ensure == "absent" or not params.job:
+            return []
+        found: dict[str, str] = {}  # by the variable that would solve it
+        if (syntax := bash_syntax(params.job)) and not crontab.sh_is_bash:
+            fix = "write >FILE 2>&1" if syntax == "&>" else "write [ … ]"
+            found["SHELL"] = f"job: {syntax} needs Bash, but cron runs it in sh: {fix}"
+        if crontab.off_path and not _MAY_SET_PATH.search(params.job):
+            name = crontab.off_path.rpartition("/")[2]
+            found["PATH"] = f"job: {name} is not in cron's PATH: write {crontab.off_path}"
+        return [text for name, text in found.items() if not _is_set(name, params, crontab, ctx)]
 
     def diff(self, params: CronParams, crontab: Crontab) -> Diff:
         is_present = params.ensure == "present"

@@ -49,6 +49,7 @@ from preflight.modules.shell import (
 )
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.discards import with_discards
 from preflight.modules.support.effects import command_effects
 from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.params import (
@@ -227,7 +228,8 @@ class PowershellModule(CommandModule):
         needs_change, detail = _parse_check_result(result_json)
         would_run = f"would run {_display_name(params)}"
         message = would_run if needs_change else "check_script finds nothing to do"
-        return CheckResult(needs_change=needs_change, message=detail or message)
+        check = CheckResult(needs_change=needs_change, message=detail or message)
+        return with_discards(check, result, ctx)
 
     async def expect_shell(self, params: PowershellParams, ctx: TaskContext) -> None:
         """Raise if PowerShell is not installed. Only dry runs need this separate test."""

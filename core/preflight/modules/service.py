@@ -23,8 +23,8 @@ Stopping or disabling a service that does not exist only warns.
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the journal. A failed unit counts as stopped.
 
-`disabled` *masks* the unit, so that nothing can start it. To undo that, set `startup_type` to
-`manual` or `automatic`.
+`disabled` *masks* the unit, so that nothing can start it. Another `startup_type` undoes that.
+Units in `/etc/systemd/system` cannot be masked: use `stopped` and `manual`.
 
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
 - With `user`, the task still needs root. The account must be signed in, or
@@ -201,7 +201,7 @@ for link in "$admin_units"/*.wants/"$id" "$admin_units"/*.requires/"$id"; do
   fi
 done
 # systemd leaves those links as they are when the [Install] section is corrected.
-if [ -n "$never_wanted" ]; then
+if [ -n "$never_wanted" ] || [ -f "$admin_units/$id" ]; then
   printf '%s\n' "NeverWanted=$never_wanted"
   systemctl cat -- "$id" 2>/dev/null | awk '
     /^[ \t]*\[/ { is_install = /\[Install\]/ }
@@ -585,12 +585,15 @@ def _restarts_socket(params: ServiceParams, unit: Unit) -> bool:
 def _startup_warnings(params: ServiceParams, unit: Unit) -> list[str]:
     if params.startup == "automatic" and unit.never_wanted:
         return [f"{params.name} will not start at boot: it is wanted by {unit.never_wanted}"]
+    if params.startup == "automatic" and unit.enabled == "enabled" and unit.not_linked_to:
+        problem = f"{params.name} is not enabled for {unit.not_linked_to}, which its WantedBy names"
+        return [f"{problem}: run systemctl {'--user ' if params.user else ''}reenable {unit.id}"]
     return []
 
 
 def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
     name, current, desired = params.name, unit.enabled, params.startup
-    if desired == "automatic" and current == "enabled" and unit.not_linked_to:
+    if desired == "automatic" and current == "enabled" and unit.never_wanted and unit.not_linked_to:
         after = f"enabled for {unit.not_linked_to}"
         return [Change(path=f"{name} (startup)", before="never started", after=after)]
     if desired is None or not unit.exists or current in _STARTUP_STATES[desired]:
@@ -599,7 +602,8 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
         cause = "has no [Install] section" if current == "static" else "starts through other units"
         raise ModuleError(f"cannot enable {name}: it {cause}; enable a unit that depends on it")
     if desired == "disabled" and unit.mask_error:
-        raise ModuleError(f"cannot mask {name}: {unit.mask_error}; use startup_type: manual")
+        stop = "state: stopped with " if params.state == "disabled" else ""
+        raise ModuleError(f"cannot mask {name}: {unit.mask_error}; use {stop}startup_type: manual")
     if desired != "disabled" and current in ("generated", "transient"):
         raise ModuleError(f"{name} is a {current} unit: change the configuration that creates it")
     if not current:

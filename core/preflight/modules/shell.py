@@ -15,8 +15,8 @@ The command runs on every apply. To skip it when its work is already done, set `
 
 ## Scripts
 
-A `script` runs in `sh -e`, so it stops at the first command that fails. Write `command || true`
-where a failure is fine, or start with `set +e`. A pipeline fails only if its last command does. For
+A `script` runs in `sh -e`, so it stops at the first command that fails. In `a && b` and `a | b`,
+only a failure of `b` stops it. Write `command || true` where a failure is fine. For
 Bash features such as `pipefail`, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
 
 The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain text, use the filter
@@ -77,6 +77,7 @@ from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import KILLED_CHILDREN, SHARES_SHELL, ExecResult
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.discards import with_discards
 from preflight.modules.support.effects import command_effects
 from preflight.modules.support.params import (
     Path_,
@@ -93,10 +94,11 @@ from preflight.modules.support.script_output import (
     expect,
     only_line,
 )
+from preflight.modules.support.shell_syntax import bash_syntax
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
-from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint
 
@@ -128,8 +130,6 @@ _OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
-_QUOTED_OR_COMMENT = re.compile(r"""'[^']*'|"[^"]*"|(?<!\S)#.*""")
-_BASH_ONLY = re.compile(r"(?<!\S)(\[\[(?=\s)|&>)")  # dash misreads these without failing
 _OTHER_INTERPRETER = re.compile(r"#!(?!.*\bsh\b).*")
 
 
@@ -226,6 +226,8 @@ class ShellModule(CommandModule):
             if result.exit_code not in (0, 1):
                 problem = _start_failure(probe, result) or _failure_message(probe, result, ctx)
                 if result.exit_code < 126:  # higher codes: never started, or killed
+                    if is_builtin_action(ctx.folder):
+                        raise ModuleError(_last_line(result) or problem)
                     problem += "; it must exit with 0 or 1: "
                     problem += "use [sh, -c, '… || exit 1'] for other codes"
                 raise ModuleError(f"unless: {problem}")
@@ -235,9 +237,10 @@ class ShellModule(CommandModule):
                 would_run if needs_change else f"{_display_command(probe)} finds nothing to do"
             )
             guard = (COMMAND, repr((params.unless, params.working_dir, params.env)))
-            return CheckResult(
+            check = CheckResult(
                 needs_change=needs_change, message=only_line(result, message), resources=[guard]
             )
+            return with_discards(check, result, ctx)
         if params.creates is not None:
             return await self.check_creates(params.creates, params.working_dir, would_run, ctx)
         return CheckResult(needs_change=True, message=would_run)
@@ -398,8 +401,8 @@ def _lint_script(script: str) -> Iterator[str]:
     fix = "use cmd with args: [-c, '…'] for another shell"
     if match := _OTHER_INTERPRETER.match(script):
         yield f"script: {match[0]} is ignored, because the script runs in sh: {fix}"
-    elif match := _BASH_ONLY.search(_QUOTED_OR_COMMENT.sub("", script.partition("<<")[0])):
-        yield f"script: {match[0]} needs Bash, but the script runs in sh: {fix}"
+    elif syntax := bash_syntax(script):
+        yield f"script: {syntax} needs Bash, but the script runs in sh: {fix}"
 
 
 def _lint_arguments(cmd: str, args: list[str]) -> Iterator[str]:

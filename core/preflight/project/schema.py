@@ -270,7 +270,9 @@ def _typo_hint(value: object, schema: dict[str, object]) -> str:
     if variable := re.match(UNEXPANDED, value):
         name = variable[1] or variable[2]
         expression = f"env.{name}" if name.isidentifier() else f"env['{name}']"
-        return f"; write {{{{ {expression} }}}}"
+        is_personal = name.upper() in ("HOME", "USER", "USERPROFILE", "APPDATA", "LOCALAPPDATA")
+        whose = " for the login account, or the full path for a become user" if is_personal else ""
+        return f"; write {{{{ {expression} }}}}{whose}"
     if not re.match(MISTYPED, value):
         return ""
     if re.match(ESCAPED_PATH, value):

@@ -465,7 +465,9 @@ def test_git_sync(kiosk: Kiosk) -> None:
     kiosk.preflight("apply", 0)
     assert (dest / "page").read_text() == "one"
     kiosk.write("linux-git-sync", {**inputs, "ref": "v9"})
-    assert f"{repo} has no branch or tag named v9" in kiosk.preflight("check", 1)
+    output = kiosk.preflight("check", 1)
+    assert f"{repo} has no branch or tag named v9" in output
+    assert "unless" not in output
     kiosk.write("linux-git-sync", {**inputs, "dest": kiosk.folder})
     assert "is neither empty nor a Git repository" in kiosk.preflight("apply", 1)
 
@@ -540,6 +542,40 @@ def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
         assert read_files(dest) == {"page": "local"}
 
 
+def test_git_sync_names_and_keeps_what_it_discards(kiosk):
+    repo, dest = kiosk.folder / "repo", kiosk.folder / "show"
+    files = {"page": "1", "a é": "1", "film": "1"}
+    commit_files(repo, **files)
+    kiosk.write("linux-git-sync", {"repo": repo, "dest": dest})
+    assert "discard" not in kiosk.preflight("apply", 0)
+    commit_files(repo, **files, scores="0", logs="0")
+    (dest / "logs").mkdir()
+    for name in ("page", "scores", "logs/today", "spared"):
+        (dest / name).write_text("local")
+    before = sorted(dest.rglob("*"))
+    output = kiosk.preflight("check", 0, "--save", "review.json")
+    assert "; discards page, logs/today, scores" in output
+    assert "spared" not in output
+    assert sorted(dest.rglob("*")) == before
+    (dest / "a é").write_text("local")
+    kiosk.preflight("apply", 3, "--reviewed", "review.json")
+
+    os.truncate(dest / "film", 20_000_001)
+    store = dest / ".git/preflight-discarded"
+    for number in range(1, 11):
+        (store / str(number)).mkdir(parents=True)
+    kiosk.preflight("check", 0, "--save", "review.json")
+    assert "failed to copy: film" in kiosk.preflight("apply", 0, "--reviewed", "review.json")
+    assert read_files(store / "11") == dict.fromkeys(("page", "scores", "a é"), "local")
+    assert read_files(store / "11/logs") == {"today": "local"}
+    assert ((store / "11").stat().st_mode & 0o777, len(os.listdir(store))) == (0o700, 10)
+
+    with (kiosk.folder / "play.yml").open("a") as playbook:
+        playbook.write(f"  - file_line: {{path: {dest}/page, line: more}}\n")
+    kiosk.preflight("apply", 0)
+    assert "undo each other" in kiosk.preflight("check", 0)
+
+
 def test_git_sync_follows_submodules(kiosk):
     repo, theme, font, dest = (kiosk.folder / name for name in ("repo", "theme", "font", "show"))
     (kiosk.etc / "gitconfig").write_text('[protocol "file"]\nallow = always\n')
@@ -571,7 +607,9 @@ def test_git_sync_follows_submodules(kiosk):
     kiosk.write("linux-git-sync", {**inputs, "reset": False})
     kiosk.preflight("apply", 1)
     assert read_files(dest / "a theme") == {"page": "local"}
+    assert "a theme/page" in kiosk.check("linux-git-sync", inputs)
     kiosk.converge("linux-git-sync", inputs)
+    assert read_files(dest / ".git/preflight-discarded/1") == {"page": "local"}
     assert read_files(dest / "moved") == {"page": "2"}
     assert not (dest / "a theme").exists()
 

@@ -272,6 +272,10 @@ async def test_enabled_unit_that_nothing_starts_causes_a_warning(vm, bench):
     await bench.check("service", name="typo", startup_type="automatic")
     assert warnings == []
 
+    vm.write(f"{ETC}/typo.service", DAEMON.replace("multi-user", "basic"))
+    await bench.check("service", name="typo", startup_type="automatic")
+    assert "not enabled for basic.target" in warnings[0]
+
 
 def test_linux_updates_reschedules_running_timers_and_keeps_to_its_hours(vm, project):
     timers = "apt-daily.timer apt-daily-upgrade.timer"

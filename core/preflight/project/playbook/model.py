@@ -228,10 +228,14 @@ def resolve_source(name: str, folders: Sequence[Path]) -> Path:
     return found or resolve_path(users_folder(folders), name)
 
 
+def is_builtin_action(folder: Path) -> bool:
+    """Return whether ``folder`` holds a built-in action."""
+    return folder.parent == Path(__file__).parents[1] / "actions"
+
+
 def users_folder(folders: Sequence[Path]) -> Path:
     """Return where a missing source belongs: in the first folder that is no built-in action."""
-    builtin = Path(__file__).parents[1] / "actions"
-    return next((folder for folder in folders if folder.parent != builtin), folders[0])
+    return next((folder for folder in folders if not is_builtin_action(folder)), folders[0])
 
 
 def bundled_name(name: str) -> str:

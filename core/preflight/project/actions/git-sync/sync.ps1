@@ -109,6 +109,68 @@ function Write-Omission {
     }
 }
 
+# Return the names that a git command lists. Git writes UTF-8, whatever the console's code page.
+function Get-GitName {
+    $latin = [Text.Encoding]::GetEncoding(28591)
+    foreach ($line in (Invoke-Git -c 'core.quotePath=true' @args)) {
+        [Text.Encoding]::UTF8.GetString($latin.GetBytes([regex]::Unescape($line.Trim('"'))))
+    }
+}
+
+function Get-EditedFile {
+    if ($env:SYNC_RESET -eq 'true' -and (Test-Path -LiteralPath "$dest/.git") -and (Find-Commit HEAD)) {
+        Get-GitName -c 'core.safecrlf=false' diff --name-only --no-renames --ignore-submodules HEAD
+    }
+}
+
+# Copy what a forced checkout overwrites into a new numbered folder, up to 20 MB. The last ten stay.
+function Save-LocalChange([string]$Commit) {
+    if (-not (Find-Commit HEAD)) {
+        return
+    }
+    $added = @(Get-GitName diff-tree -r --name-only '--diff-filter=A' HEAD $Commit)
+    $names = @(@(Get-EditedFile) + $added | Where-Object { [IO.File]::Exists("$dest/$_") } | Sort-Object -Unique)
+    if (-not $names) {
+        return
+    }
+    $store = "$dest/.git/preflight-discarded"
+    $last = 0
+    if ([IO.Directory]::Exists($store)) {
+        $last = [int](@(Get-ChildItem -LiteralPath $store -Name) -match '^\d+$' | Measure-Object -Maximum).Maximum
+    }
+    $copy = "$store/$($last + 1)"
+    $room = 20000000
+    $missed = @()
+    foreach ($name in $names) {
+        $file = [IO.FileInfo]"$dest/$name"
+        if ($file.Length -gt $room) {
+            $missed += $name
+            continue
+        }
+        try {
+            $null = [IO.Directory]::CreateDirectory([IO.Path]::GetDirectoryName("$copy/$name"))
+            $room -= $file.CopyTo("$copy/$name").Length
+        }
+        catch {
+            $missed += $name
+        }
+    }
+    $text = "discarding local changes in ${dest}: $($names[0..4] -join ', ')"
+    if ($names.Count -gt 5) {
+        $text += " and $($names.Count - 5) more"
+    }
+    if ([IO.Directory]::Exists($copy)) {
+        $text += "; copies are in $copy"
+        if ([IO.Directory]::Exists("$store/$($last - 9)")) {
+            Remove-Item -LiteralPath "$store/$($last - 9)" -Recurse -Force
+        }
+    }
+    if ($missed) {
+        $text += "; too large or failed to copy: $($missed -join ', ')"
+    }
+    Write-Host "preflight-warning: $text"
+}
+
 function Test-Change {
     if (-not (Test-Path -LiteralPath "$dest/.git")) {
         return $true
@@ -192,6 +254,7 @@ function Sync-Repository {
     $force = @()
     if ($env:SYNC_RESET -eq 'true') {
         $force = @('--force')
+        Save-LocalChange $commit
     }
     $branch = Get-LocalBranch $name
     if ($branch) {
@@ -260,7 +323,10 @@ try {
     }
     else {
         $needsChange = Test-Change
-        if (-not $needsChange) {
+        if ($needsChange) {
+            Get-EditedFile | ForEach-Object { Write-Host "preflight-discards: $dest/$_" }
+        }
+        else {
             Write-Omission
         }
         $needsChange

@@ -49,13 +49,96 @@ tasks:
             ref=$SYNC_REF
             if printf '%s\n' "$ref" | grep -qxE '[0-9a-f]{40}'; then wanted=$ref; return; fi
             if [ -n "$ref" ]; then set -- "refs/heads/$ref" "refs/tags/$ref^{}" "refs/tags/$ref"; else set -- HEAD; fi
-            refs=$(git ls-remote -- "$SYNC_REPO" "$@") || exit 2
+            refs=$(git ls-remote -- "$SYNC_REPO" "$@" 2>&1) || {
+              printf '%s\n' "$refs" >&2
+              fail "cannot read the repository: $(printf %s "$refs" | grep -v '^Warning' | head -n 2 | tr -s '\r\n' '  ')"
+            }
             for name in "$@"; do
               wanted=$(printf '%s\n' "$refs" | awk -F '\t' -v name="$name" '$2 == name { print $1 }')
               [ -z "$wanted" ] || return 0
             done
             fail "$SYNC_REPO has no branch or tag named ${ref:-HEAD}"
           }
+
+          # Lists of files have one name on each line, with \001 for a newline in a name.
+          as_lines() { tr '\n\0' '\001\n'; }
+          edited_files() {
+            [ "$SYNC_RESET" != false ] || return 0
+            edited=..
+            [ -n "$(head_commit)" ] || edited=.M # after a repair, every file counts as added
+            repo status --porcelain -z --no-renames --untracked-files=no --ignore-submodules | as_lines | LC_ALL=C sed -n "s/^$edited //p"
+          }
+          # Without reset, Git protects untracked files unless they are ignored.
+          unprotected_files() {
+            [ "$SYNC_RESET" != false ] || set -- --ignored --exclude-standard
+            repo ls-files -z --others "$@" | as_lines
+          }
+          # A check leaves the repository as it is, so it fetches a new commit into a temporary one.
+          wanted_tree() (
+            repo ls-tree -r -z "$wanted" 2>/dev/null && exit
+            objects=$(cd -- "$SYNC_DEST" && cd -- "$(repo rev-parse --git-path objects)" && pwd)
+            SYNC_DEST=$(mktemp -d) || exit
+            trap 'rm -rf -- "$SYNC_DEST"' EXIT
+            repo init --quiet && echo "$objects" >"$SYNC_DEST/.git/objects/info/alternates" || exit
+            {
+              cp -- "$objects/../shallow" "$SYNC_DEST/.git/"
+              repo update-ref HEAD "$head"
+              with_origin fetch --depth=1 --filter=blob:none --no-tags origin "$wanted" || fetch "$wanted"
+            } >/dev/null 2>&1
+            repo ls-tree -r -z "$wanted"
+          )
+          # Print the untracked files that are in the way of a file or folder of the wanted commit.
+          overwritten_files() {
+            [ "$head" != "$wanted" ] && others=$(unprotected_files) && [ -n "$others" ] || return 0
+            {
+              { wanted_tree || warn "cannot tell whether untracked files in $SYNC_DEST would be overwritten"; } | as_lines
+              printf '\n%s\n' "$others"
+            } | LC_ALL=C awk '
+              $0 == "" { is_local = 1; next }
+              !is_local {
+                is_blob = $2 == "blob"; sub(/^[^\t]*\t/, "")
+                if (is_blob) files[$0]
+                do taken[$0]; while (sub("/[^/]*$", ""))
+                next
+              }
+              { name = $0; lost = name in taken; while (sub("/[^/]*$", "")) if ($0 in files) lost = 1 }
+              lost { print name }'
+          }
+          cleaned_files() (
+            export LC_ALL=C
+            [ "$SYNC_CLEAN" = false ] || repo -c core.quotePath=false clean -nd | sed -n 's/^Would remove //p'
+          )
+          announce() { while IFS= read -r name; do printf 'preflight-discards: %s\n' "${SYNC_DEST%/}/$name"; done >&2; }
+          # A check ends at the first difference, so this covers the submodules too.
+          announce_local_changes() {
+            { edited_files; cleaned_files; } 2>/dev/null | announce
+            submodules_of HEAD | while read -r _ path; do
+              [ -e "$SYNC_DEST/$path/.git" ] && is_real_folder || continue
+              (wanted=HEAD; find_url && SYNC_DEST=$SYNC_DEST/$path && announce_local_changes)
+            done
+          }
+
+          # Copy the listed files into a new numbered folder, up to 20 MB. The last ten folders stay.
+          keep_copies() (
+            umask 077
+            store=$git_dir/preflight-discarded room=20000000 count=0 names= missed=
+            last=$(ls -- "$store" 2>/dev/null | grep -xE '[1-9][0-9]*' | sort -n | tail -n 1)
+            copy=$store/$((last + 1))
+            while IFS= read -r name; do
+              file=$(printf %s "$name" | tr '\001' '\n')
+              size=$(du -sb -- "$SYNC_DEST/$file" 2>/dev/null) || continue
+              size=${size%%[!0-9]*} count=$((count + 1))
+              [ "$count" -gt 5 ] || names=${names:+$names, }$name
+              if [ "$size" -le "$room" ] && mkdir -p -- "$(dirname -- "$copy/$file")" && cp -RPT -- "$SYNC_DEST/$file" "$copy/$file"
+              then room=$((room - size))
+              else missed=${missed:+$missed, }$name
+              fi
+            done
+            [ "$count" -gt 0 ] || exit 0
+            [ "$count" -le 5 ] || names="$names and $((count - 5)) more"
+            if [ -d "$copy" ]; then rm -rf -- "$store/$((last - 9))"; else copy=; fi
+            warn "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}${missed:+; too large or failed to copy: $(printf %.300s "$missed")}"
+          )
 
           differs() { echo "$SYNC_DEST: $1"; exit 1; }
           # Set $untracked to the count and the first names of what "clean" deletes, or to nothing.
@@ -69,10 +152,12 @@ tasks:
           }
           check() {
             [ -e "$git_dir" ] || differs "would be cloned"
+            announce_local_changes
             [ ! -e "$journal" ] || differs "an interrupted sync would be completed"
             changed=$(repo status --porcelain --untracked-files=no --ignore-submodules) || differs "the repository is damaged"
             head=$(head_commit)
             [ "$SYNC_RESET" != false ] || changed=
+            overwritten_files | announce
             find_untracked
             [ -z "$changed$untracked" ] ||
               differs "has local changes, which would be discarded for commit $(printf %.12s "$wanted")${untracked:+; deletes $untracked}"
@@ -177,6 +262,8 @@ tasks:
               repo update-index -q --refresh >/dev/null
               repo read-tree --dry-run -m -u "$base" "$wanted" || abort
             fi
+            [ -n "$head" ] || [ -z "$backup" ] || [ -z "$force" ] || repo read-tree "$wanted" || abort
+            { edited_files; overwritten_files; } | awk '!seen[$0]++' | keep_copies
             drop_submodules "$wanted" || abort
             repo diff-tree -r --ignore-submodules -z --name-only "$base" "$wanted" | write_journal "$wanted" || exit 2
             with_origin checkout --quiet $force --detach "$wanted" || exit 2
@@ -245,6 +332,7 @@ tasks:
                 SYNC_DEST=$SYNC_DEST/$path
                 empty=$(repo hash-object -t tree /dev/null)
                 drop_submodules "$empty" || exit
+                edited_files | keep_copies
                 if [ -n "$force" ]; then repo read-tree --reset -u "$empty"
                 else repo update-index -q --refresh >/dev/null; repo read-tree -m -u HEAD "$empty"
                 fi && mv -- "$SYNC_DEST/.git" "$(mktemp -d -- "$git_dir/removed.XXXXXX")"
@@ -276,7 +364,7 @@ tasks:
               esac
               [ -d "$git_dir" ] || git_dir=$(repo rev-parse --absolute-git-dir) || exit 2
             fi
-            journal=$git_dir/preflight-journal note=
+            journal=$git_dir/preflight-journal note= backup=
             "$1"
             visit_lfs "$1"
             visit_submodules "$1" || exit

@@ -1,0 +1,44 @@
+"""Show the local files that a built-in action would discard, and bind them to a review.
+
+The action's check prints a line ``preflight-discards: PATH`` for each. A review binds the names but
+not the contents, because a running app may keep writing to a file whose loss was approved.
+"""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from preflight.events import Change
+from preflight.interfaces.module import CheckResult, TaskContext
+from preflight.interfaces.resources import path_resource
+from preflight.interfaces.target import ExecResult
+
+_LINE = re.compile(r"^preflight-discards: ([^\r\n]+)", re.MULTILINE)
+_MAX_SHOWN = 20
+
+
+def with_discards(check: CheckResult, result: ExecResult, ctx: TaskContext) -> CheckResult:
+    """Add the files that ``result`` names to ``check``, and warn if another task writes one."""
+    paths: list[str] = list(dict.fromkeys(_LINE.findall(f"{result.text}\n{result.error_text}")))
+    if not paths or not check.needs_change:
+        return check
+    written = {
+        touch.resource
+        for effects in ctx.planned_effects()
+        for touch in effects.touches
+        if touch.is_change
+    }
+    if path := next((path for path in paths if path_resource(path) in written), None):
+        fix = "make that change in the repository, or outside the checkout"
+        ctx.warn(f"this task and the one that changes {path} undo each other: {fix}")
+    changes = [Change(path=path, before="local change", after="discarded") for path in paths]
+    folder = check.message.partition(": ")[0].rstrip("/") + "/"  # if the message begins with it
+    names = ", ".join(path.removeprefix(folder) for path in paths[:_MAX_SHOWN])
+    more = f" and {len(paths) - _MAX_SHOWN} more" if len(paths) > _MAX_SHOWN else ""
+    return replace(
+        check,
+        message=f"{check.message}; discards {names}{more}",
+        essential=[*changes, Change(path="", after=check.message)],
+    )

@@ -1,0 +1,24 @@
+"""A rough reading of a user's shell code, good enough for warnings."""
+
+from __future__ import annotations
+
+import re
+
+_QUOTED_OR_COMMENT = re.compile(r"""'[^']*'|"[^"]*"|(?<!\S)#.*""")
+_BASH_ONLY = re.compile(r"(?<!\S)(\[\[(?=\s)|&>)")
+_PROGRAM = re.compile(r"(?:^|[;&|(])\s*(?:\w+=\S*\s+)*([A-Za-z][\w.-]*)(?=[\s;&|)]|$)")
+
+
+def bash_syntax(script: str) -> str:
+    """Return the first Bash operator that dash would misread without failing, or ""."""
+    match = _BASH_ONLY.search(_code(script))
+    return match[0] if match else ""
+
+
+def bare_programs(line: str) -> list[str]:
+    """Return the commands of a line that are named without a path."""
+    return _PROGRAM.findall(_code(line))
+
+
+def _code(script: str) -> str:
+    return _QUOTED_OR_COMMENT.sub("''", script.partition("<<")[0])
