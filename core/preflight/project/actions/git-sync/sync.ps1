@@ -102,10 +102,10 @@ function Test-LfsPointer {
 # Warn about what the checkout lacks, unless the task says whether it wants that.
 function Write-Omission {
     if (-not $env:SYNC_SUBMODULES -and (Test-StaleSubmodule $dest)) {
-        Write-Host "preflight-warning: $dest has empty or outdated submodules: set submodules: true, or false if that is intended"
+        [Console]::Error.WriteLine("preflight-warning: $dest has empty or outdated submodules: set submodules: true, or false if that is intended")
     }
     if (-not $env:SYNC_LFS -and (Test-LfsPointer)) {
-        Write-Host "preflight-warning: $dest has placeholders instead of its Git LFS files: set lfs: true, or false if that is intended"
+        [Console]::Error.WriteLine("preflight-warning: $dest has placeholders instead of its Git LFS files: set lfs: true, or false if that is intended")
     }
 }
 
@@ -168,7 +168,7 @@ function Save-LocalChange([string]$Commit) {
     if ($missed) {
         $text += "; too large or failed to copy: $($missed -join ', ')"
     }
-    Write-Host "preflight-warning: $text"
+    [Console]::Error.WriteLine("preflight-warning: $text")
 }
 
 function Test-Change {
@@ -324,7 +324,7 @@ try {
     else {
         $needsChange = Test-Change
         if ($needsChange) {
-            Get-EditedFile | ForEach-Object { Write-Host "preflight-discards: $dest/$_" }
+            Get-EditedFile | ForEach-Object { [Console]::Error.WriteLine("preflight-discards: $dest/$_") }
         }
         else {
             Write-Omission
