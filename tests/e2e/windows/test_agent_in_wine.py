@@ -170,10 +170,11 @@ async def test_next_session_removes_the_files_of_a_killed_agent_only(target, win
     assert os.listdir(folder) == ["live"]
 
 
-async def test_sync_ignores_case_and_deletes_read_only_files(wine, target, tmp_path):
+async def test_sync_ignores_case_and_the_read_only_attribute(wine, target, tmp_path):
     write_tree(tmp_path / "src", {"en/film": b"new", "de/film": b"neu"})
     dest = write_tree(wine.drive_c / "Synced", {"EN/film": b"old", "extra/film": b""})
     (dest / "extra/film").chmod(0o444)
+    (dest / "EN/film").chmod(0o444)
     async with module_bench(target, tmp_path) as bench:
         await bench.apply("sync", src="src", dest="C:\\Synced\\", delete=True)
     assert read_tree(dest) == {"EN": None, "EN/film": b"new", "de": None, "de/film": b"neu"}

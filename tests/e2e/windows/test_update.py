@@ -1,5 +1,7 @@
 """Update the films of a player that is a scheduled task."""
 
+import fcntl
+
 import pytest
 
 from preflight.errors import ModuleError
@@ -84,11 +86,14 @@ def test_routine_ends_with_the_player_running(server, tmp_path):
 
     write_tree(new, {"a": b"333", "m": b"333"})
     (films / "a").chmod(0o444)
-    assert "read-only" in run(tmp_path, "apply", "films.yml", code=1)
+    with (films / "a").open() as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        assert "a: The process cannot access" in run(tmp_path, "apply", "films.yml", code=1)
     shows("12222")
-    (films / "a").chmod(0o644)
     run(tmp_path, "retry")
     shows("12222333")
+    assert read_tree(films) == read_tree(new)
+    assert not (films / "a").stat().st_mode & 0o200
     kill_and_wait(*machine.processes())
 
 

@@ -146,7 +146,7 @@ class WindowsFolders:
 
     async def _expect_replaceable(self, dest: Tree, steps: Commit) -> None:
         files = [
-            {"name": name, "replace": name in steps.moves}
+            {"name": name}
             for name in (*steps.obstacles, *steps.moves, *steps.removals)
             if name in dest.entries and dest.entries[name].kind == "file"
         ]

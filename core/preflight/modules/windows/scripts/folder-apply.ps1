@@ -34,10 +34,18 @@ function Remove-Entry([string]$Path) {
 
 function Move-Entry([string]$Source, [string]$Path) {
     if ([IO.File]::Exists($Path)) {
-        if (([IO.FileInfo]$Path).IsReadOnly) {
-            throw 'the file is read-only: clear that attribute first, with attrib -R'
+        $wasReadOnly = ([IO.FileInfo]$Path).IsReadOnly
+        if ($wasReadOnly) {
+            ([IO.FileInfo]$Path).IsReadOnly = $false
         }
-        [IO.File]::Replace($Source, $Path, [NullString]::Value)
+        try {
+            [IO.File]::Replace($Source, $Path, [NullString]::Value)
+        }
+        finally {
+            if ($wasReadOnly -and [IO.File]::Exists($Path)) {
+                ([IO.FileInfo]$Path).IsReadOnly = $true
+            }
+        }
         return
     }
     [IO.File]::Move($Source, $Path)

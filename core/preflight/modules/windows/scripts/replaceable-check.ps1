@@ -30,10 +30,6 @@ $deadline = [DateTime]::UtcNow.AddSeconds($Params.patience)
 foreach ($file in $Params.files) {
     $path = [IO.Path]::Combine($root, $file.name.Replace('/', [IO.Path]::DirectorySeparatorChar))
     while ([IO.File]::Exists($path)) {
-        if ($file.replace -and ([IO.FileInfo]$path).IsReadOnly) {
-            $refused.Add("$($file.name): the file is read-only: clear that attribute first, with attrib -R")
-            break
-        }
         try {
             Assert-Unlocked $path
             break
