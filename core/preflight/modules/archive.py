@@ -58,7 +58,7 @@ from __future__ import annotations
 import asyncio
 import os
 import posixpath
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Iterable, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from io import BytesIO
@@ -116,6 +116,7 @@ from preflight.modules.support.transfer.deletion import (
     expect_absolute,
     expect_deletable,
     expect_valid_build,
+    is_content,
 )
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
@@ -139,7 +140,10 @@ from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.sync import expect_apart, is_controller
 from preflight.sources.digests import file_digest
 from preflight.system import packed
+from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
+
+_NAMED_FILES = 3
 
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.
 # Each script has its own folder, as one from a lost connection may still be running.
@@ -262,6 +266,7 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         dest = await scan_dest(goal, ctx)
         if params.delete or params.build:
             _refuse_dangerous(params, archive, goal.select(dest), dest, ctx)
+            _expect_same_layout(params, archive, index, dest)
         permissions = Permissions.of(None, params.owner, params.group)
         return ArchiveState(archive, index, await inspect_folder(goal, dest, permissions, ctx))
 
@@ -275,16 +280,22 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         )
 
     def warnings(
-        self, _params: ArchiveParams, state: ArchiveState | None, diff: Diff, _ctx: TaskContext
+        self, params: ArchiveParams, state: ArchiveState | None, diff: Diff, _ctx: TaskContext
     ) -> Sequence[str]:
         if state is None or not diff.changes:
             return []
         fix = "if that is wrong, set encoding, such as cp850"
-        return [
+        warnings = [
             f"{state.archive.name} has names of unknown encoding, such as {name!r}: {fix}"
             for name, member in state.members.items()
             if member.is_guessed
         ][:1]
+        if dropped := _dropped_files(params, state.members):
+            warnings.append(
+                f"strip_components leaves out {first_few(dropped, _NAMED_FILES)} of "
+                f"{state.archive.name}: lower it, or exclude what is not needed"
+            )
+        return warnings
 
     def redact(
         self,
@@ -472,12 +483,45 @@ def _item(member: Member, source: str) -> Item:
 def _refuse_dangerous(
     params: ArchiveParams, archive: Archive, items: Items, dest: Tree, ctx: TaskContext
 ) -> None:
-    has_files = any(item.entry.kind == "file" for item in items.values())
+    has_files = any(is_content(name, item.entry.kind) for name, item in items.items())
     expect_deletable(archive.name, params.dest, dest, has_files=has_files)
     if archive.on_target:
         expect_apart(archive.path, dest)
     elif is_controller(ctx):
         expect_apart(os.path.realpath(archive.path), dest)
+
+
+def _dropped_files(params: ArchiveParams, index: Index) -> list[str]:
+    """Return the files that only ``strip_components`` leaves out."""
+    excluded = Excludes(params.exclude)
+    return [
+        name
+        for name, member in index.items()
+        if name.count("/") < params.strip_components
+        and is_content(name, member.kind)
+        and not posixpath.basename(name).startswith("._")  # macOS adds one for the top folder
+        and not excluded.covers(name.removeprefix("./"))
+    ]
+
+
+def _expect_same_layout(params: ArchiveParams, archive: Archive, index: Index, dest: Tree) -> None:
+    """Raise if the archive has evidently lost a leading folder since ``dest`` was unpacked."""
+    if not (dropped := _dropped_files(params, index)):
+        return
+    installed = {name for name, entry in dest.entries.items() if entry.kind == "file"}
+
+    def matches(names: Iterable[str], depth: int) -> set[str]:
+        return installed.intersection(split_name(name, depth)[1] for name in names)
+
+    staying = matches(index, params.strip_components)
+    for depth in sorted({name.count("/") for name in dropped}):
+        lost = sorted(matches(dropped, depth) - staying)
+        if lost and len(matches(index, depth)) > len(staying):
+            raise ModuleError(
+                f"strip_components leaves out {first_few(lost, _NAMED_FILES)} of {archive.name}, "
+                f"which {params.dest} would lose: set it to {depth}, or exclude what is not needed",
+                obstacle=archive.name,
+            )
 
 
 def _goal(params: ArchiveParams, archive: Archive, index: Index) -> Goal:

@@ -67,6 +67,7 @@ from preflight.modules.support.transfer.deletion import (
     expect_absolute,
     expect_deletable,
     expect_valid_build,
+    is_content,
 )
 from preflight.modules.support.transfer.excludes import Excludes, keep_patterns
 from preflight.modules.support.transfer.goal import Goal, Item, Items
@@ -276,7 +277,7 @@ async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
 
 def _refuse_dangerous(params: SyncParams, source: Tree, dest: Tree, ctx: TaskContext) -> None:
     if params.delete or params.build:
-        has_files = any(entry.kind == "file" for entry in source.entries.values())
+        has_files = any(is_content(name, entry.kind) for name, entry in source.entries.items())
         name = params.src or params.remote_src or ""
         expect_deletable(name, params.dest, dest, has_files=has_files)
     if params.remote_src or is_controller(ctx):

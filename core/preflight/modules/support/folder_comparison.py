@@ -27,6 +27,7 @@ from preflight.modules.support.transfer.folders import Commit
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.links import fill_links
+from preflight.modules.support.transfer.other_tasks import managed_by_others, shared_folder_warnings
 from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.room import expect_room, find_moved, is_short
@@ -137,6 +138,9 @@ async def inspect_folder(
     if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
         ctx.warn(saving_warning("would move", edits, saving))
+    if goal.delete:
+        for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
+            ctx.warn(warning)
     if written := found.plan.steps.moves:
         heir = dest.heir if written.keys() - dest.entries.keys() else ""
         for warning in permissions.heir_warnings(goal.path, heir) + link_warnings(
@@ -241,6 +245,8 @@ async def compare(
     if installed and installed.is_empty:
         for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
             plan.correct_access(name, dest.entries[name])
+    if goal.delete:
+        plan.spare(managed_by_others(goal, all_items, dest, ctx))
     plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     moved = await find_moved(dest, plan, ctx) if is_short(dest, plan) else {}

@@ -11,6 +11,14 @@ from preflight.modules.support.effects import excludes
 from preflight.modules.support.params import invalid, is_windows_path
 from preflight.modules.support.transfer.tree import Tree
 
+_FILE_MANAGER_NAMES = (".ds_store", "thumbs.db", "desktop.ini")
+
+
+def is_content(name: str, kind: str) -> bool:
+    """Return whether an entry is a file, other than those that Finder and Explorer leave behind."""
+    base = posixpath.basename(name).lower()
+    return kind == "file" and base.removeprefix("._") not in _FILE_MANAGER_NAMES
+
 
 def expect_absolute(path: str) -> None:
     """Raise ``ValueError`` unless the destination is absolute on some platform."""

@@ -56,6 +56,7 @@ class SyncPlan:
         self._contents: set[str] = set()  # the digests of the files
         self._conflicts: set[str] = set()
         self._leftovers: set[str] = set()
+        self._spared: set[str] = set()
         self._link_changes: list[Change] = []
         self._owned: Collection[str] | None = None
         self._setuid_helpers: set[str] = set()
@@ -146,6 +147,10 @@ class SyncPlan:
             self.links[name] = link
             self._link_changes.append(Change(path=self._display(name), before=before, after=link))
 
+    def spare(self, names: Collection[str]) -> None:
+        """Delete these entries only if they are in the way. Call before :meth:`finish`."""
+        self._spared.update(names)
+
     def finish(self, excludes: Excludes, *, delete: bool, postponed: Collection[str]) -> None:
         """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
         entries = self._dest.entries
@@ -163,6 +168,7 @@ class SyncPlan:
         removable = set[str]()
         if delete and candidates:
             removable = candidates & without_excluded(entries, excludes).keys()
+            removable -= self._spared - in_the_way
             if self._owned is not None:
                 going = {*self.steps.moves, *removable.intersection(self._owned)}
                 journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
