@@ -92,12 +92,13 @@ def addresses(machine, interface):
 def assert_wrong_address_is_undone(machine, project, former):
     since = machine.run("date +@%s")
     project.write(*recipe("Address", undo_after=5))
-    project.run("apply", "-e", f"ip={WRONG}")
+    project.run("apply", "-e", f"ip={WRONG}", code=1)
     machine.forward_to(former)
     machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
     journal = machine.run(f"journalctl -u network-trial-eth0 --since {since}")
     assert journal.count("successfully activated") == 2, journal
     assert addresses(machine, "eth0") == [f"{former}/24"]
+    assert "The last trial was undone" in project.run("check")
 
 
 def test_an_address_stays_only_after_a_second_apply(machine, project):
@@ -109,7 +110,9 @@ def test_an_address_stays_only_after_a_second_apply(machine, project):
 
     def try_right_address():
         project.write(*recipe("Address"))
-        assert "apply again within 300 s" in project.run("apply")
+        assert "ON TRIAL" in project.run("apply", code=1)
+        with RunningCommand(project.folder, ["status", "--exit-code"]) as status:
+            assert status.end().code in (1, 4)
         machine.forward_to(RIGHT)
         wait_for_trial(machine, "eth0")
 
@@ -128,20 +131,43 @@ def test_an_address_stays_only_after_a_second_apply(machine, project):
     assert_wrong_address_is_undone(machine, project, RIGHT)
 
 
+def test_the_same_address_takes_one_apply_and_needs_a_gateway_that_answers(machine, project):
+    use_network_manager(machine)
+    configure(project, vars={"ip": LEASED})
+    project.write(*recipe("Address", gateway="10.0.2.256"))
+    assert "up to 255" in project.run("check", code=1)
+    project.write(*recipe("Address", interface="eth7"))
+    assert "no interface eth7" in project.run("check", code=1)
+    project.converge(*recipe("Address"))
+
+    project.write(*recipe("Address", gateway="10.0.2.1"))
+    assert "10.0.2.1 did not answer" in project.run("apply", code=1)
+    assert machine.run("nmcli -g IP4.GATEWAY device show eth0") == ROUTER
+
+    project.write(*recipe("Address"))
+    assert "The last trial was undone" in project.run("apply", "-e", f"ip={RIGHT}", code=1)
+    machine.forward_to(RIGHT)
+    wait_for_trial(machine, "eth0")
+    assert "ON TRIAL" in project.run("apply", code=1)  # going back replaces the trial
+    machine.forward_to(LEASED)
+    wait_for_trial(machine, "eth0")
+    project.run("check", "--exit-code", code=4)
+    project.converge(*recipe("Address"))
+
+
 def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
     machine.run(ACCESS_POINT)
     use_network_manager(machine)
     machine.wait_for("nmcli device wifi list | grep Museum")
     project.write(*recipe("Wi-Fi"))
     output = project.run("check", "-v") + project.run("apply", "-v")
-    wait_for_trial(machine, "wlan0")
     copies = "grep -rlsD skip rosebud /etc /run /tmp /var/log /home | xargs stat -c %U:%a | sort -u"
     assert machine.run(copies) == "root:600"
-    output += project.converge(*recipe("Wi-Fi"))
-    assert machine.run(copies) == "root:600"
+    project.run("check", "--exit-code")
 
     project.write(*recipe("Wi-Fi", password="secret:typo"))
-    output += project.run("apply", "-v")
+    output += project.run("apply", "-v", code=1)
+    assert machine.run(copies) == "root:600"
     machine.wait_for("[ ! -e /run/network-trial-wlan0 ]")
     assert addresses(machine, "wlan0") == ["10.0.3.7/24"]
     assert "rosebud" not in output + machine.run("journalctl")
@@ -150,10 +176,7 @@ def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
 def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tmp_path):
     (restrictions,) = blocks(GUIDE, "text")
     machine.run(f"useradd tunnel; echo '{restrictions}' >>/etc/ssh/sshd_config")
-    project.converge(
-        {"user": {"name": "kiosk"}},
-        {"uses": "preflight/linux-autologin", "with": {"username": "kiosk", "session": "xfce"}},
-    )
+    project.converge({"user": {"name": "kiosk"}}, recipe("Sign in")[0])
     machine.run("systemctl restart ssh lightdm")
     as_kiosk = "setpriv --reuid kiosk --reset-env env XDG_RUNTIME_DIR=/run/user/$(id -u kiosk)"
     pactl = f"{as_kiosk} pactl"
@@ -161,7 +184,7 @@ def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tm
     machine.wait_for(signed_in)
     other = machine.run(f"{pactl} list short sinks | cut -f2 | grep -v $({pactl} get-default-sink)")
     variables = {
-        "time_servers": ["127.0.0.1"],
+        "time_servers": "127.0.0.1",
         "sound_output": other,
         "volume": 63,
         "screen_output": "Virtual-1",
@@ -169,7 +192,7 @@ def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tm
         "tunnel_port": 2201,
     }
     configure(project, vars=variables)
-    names = ("Time servers", "Sound tools", "Tunnel key", "Resolution")
+    names = ("Time servers", "Sign in", "Tunnel key", "Resolution")
     tasks = [task for name in names for task in recipe(name)]
     tasks[-1]["reboot"]["timeout"] = TIMEOUT_S
     project.write(*tasks)

@@ -1,5 +1,5 @@
 name: museum/network
-description: Sets an address or joins Wi-Fi, with NetworkManager. One apply tries the settings, and a second keeps them.
+description: Sets an address or joins Wi-Fi, with NetworkManager. Settings that lock you out are undone.
 
 inputs:
   interface: {type: string, required: true, description: "such as eth0 or wlan0"}
@@ -15,10 +15,25 @@ tasks:
   - name: Check the addresses
     assert:
       that:
-        - address is match('(([0-9]+[.]){3}[0-9]+/[0-9]+)?$')
+        - address is match('(([0-9]+[.]){3}[0-9]+/([1-9]|[12][0-9]|3[0-2]))?$')
         - gateway is match('(([0-9]+[.]){3}[0-9]+)?$')
         - dns | join(' ') is match('(([0-9]+[.]){3}[0-9]+ ?)*$')
-      fail_msg: "write them like this: address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1]"
+        - ([address, gateway, dns] | join(' ')) is not search('25[6-9]|2[6-9][0-9]|[3-9][0-9]{2}|[0-9]{4}')
+      fail_msg: "write them like this, with numbers up to 255: address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1]"
+
+  - name: Look at the interface
+    read_only: true
+    register: last_trial
+    shell:
+      args: ["{{ interface }}"]
+      script: |
+        cd /sys/class/net
+        [ -e "$1" ] || { echo "there is no interface $1; choose from:" * >&2; exit 1; }
+        [ -e "/run/network-trial-$1" ] || cat "/etc/network-trial/$1.undone" 2>/dev/null || true
+
+  - name: Report the last trial
+    when: last_trial.stdout
+    debug: {msg: "The last trial was undone: {{ last_trial.stdout }}"}
 
   - name: Script
     file: {dest: /usr/local/sbin/network-trial, src: network-trial.sh, mode: "0755"}
@@ -30,18 +45,28 @@ tasks:
       mode: "0600"
       show_diff: "{{ ssid == '' }}"
 
-  - name: Keep the settings
-    shell:
-      cmd: /usr/local/sbin/network-trial
-      args: [keep, "{{ interface }}"]
-      unless: [sh, -c, '! cmp -s "/etc/network-trial/$0" "/run/network-trial-$0/active"', "{{ interface }}"]
-
-  - name: Try the settings; apply again within {{ undo_after }} s to keep them
+  - name: Try the settings
     shell:
       cmd: /usr/local/sbin/network-trial
       args: [try, "{{ interface }}", "{{ undo_after }}"]
       unless:
         - sh
         - -c
-        - cmp -s "/etc/network-trial/$0" "/etc/NetworkManager/system-connections/preflight-$0.nmconnection" || exit 1
+        - |
+          current=/run/network-trial-$0/profile
+          [ -e "$current" ] || current=/etc/NetworkManager/system-connections/preflight-$0.nmconnection
+          cmp -s "/etc/network-trial/$0" "$current" || exit 1
+        - "{{ interface }}"
+
+  # Fails if the trial needs a second apply, so that the machine does not count as up to date.
+  - name: Keep the settings
+    shell:
+      cmd: /usr/local/sbin/network-trial
+      args: [keep, "{{ interface }}"]
+      unless:
+        - sh
+        - -c
+        - |
+          [ ! -e "/run/network-trial-$0" ] && [ ! -e "/etc/network-trial/$0.undone" ] &&
+            cmp -s "/etc/network-trial/$0" "/etc/NetworkManager/system-connections/preflight-$0.nmconnection" || exit 1
         - "{{ interface }}"

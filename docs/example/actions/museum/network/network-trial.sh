@@ -1,8 +1,11 @@
 #!/bin/sh
 # Changes an interface's NetworkManager profile without locking you out.
 #
-#   network-trial try INTERFACE SECONDS   switch once this SSH connection ends, and back SECONDS later
+#   network-trial try INTERFACE SECONDS   switch, and switch back SECONDS later
 #   network-trial keep INTERFACE          make the switch permanent
+#
+# A switch that may take away the interface's address waits until this SSH connection has ended.
+# "keep" must be called after the switch, which proves that the controller still gets through.
 #
 # The profile on trial lies in /run, where it hides the one with the same UUID in /etc. Only "keep"
 # writes to /etc, so a power cut ends a trial too.
@@ -14,7 +17,12 @@ unit=network-trial-$interface
 wanted=/etc/network-trial/$interface
 on_trial=/run/NetworkManager/system-connections/preflight-$interface.nmconnection
 kept=/etc${on_trial#/run}
-active=/run/$unit/active # a copy of the profile once it is up; systemd removes it with the unit
+reason=$wanted.undone # why the trial ended; written in advance, in case the power fails
+trial=/run/$unit      # systemd removes this folder with the unit. Its files:
+#   profile    the settings on trial
+#   previous   the UUID of the connection to return to
+#   deferred   the length of the trial, for as long as the switch waits for the run to end
+#   active     exists once the settings work
 
 fail() { echo "$1" >&2; exit 1; }
 
@@ -30,11 +38,46 @@ ssh_process() {
   done
 }
 
+# Prints field 1 (address), 2 (prefix) or 3 (gateway) of the static address on trial.
+static() { sed -n 's/^address1=//p' "$trial/profile" | tr / , | cut -d, -f"$1"; }
+
+may_lose_address() {
+  addresses=$(ip -4 -oneline address show dev "$interface")
+  case $addresses in "" | *" $(static 1)/"*) return 1 ;; esac
+}
+
+# Asks by ARP, because some routers ignore a ping.
+answers() {
+  ip neighbour flush to "$1" dev "$interface"
+  for _ in $(seq 10); do
+    ip neighbour replace "$1" dev "$interface" nud none use
+    sleep 1
+    if ip neighbour show to "$1" dev "$interface" | grep -q lladdr; then return; fi
+  done
+  return 1
+}
+
+note() { echo "$1" >"$reason"; sync "$reason"; }
+
+give_up() { note "$1"; fail "$1"; }
+
+await_switch() {
+  while [ -e "$trial" ] && [ ! -e "$trial/active" ] && [ ! -e "$trial/deferred" ]; do sleep 0.5; done
+}
+
+end_without_undo() {
+  while [ "$(systemctl show --value --property LoadState "$unit")" = loaded ]; do
+    systemctl kill --signal KILL "$unit" 2>/dev/null || true # any other signal could run its trap
+    sleep 0.2
+  done
+}
+
 undo() {
   lock
   echo "undoing the settings of $interface"
-  rm -f "$active" "$on_trial"
+  rm -f "$trial/active" "$on_trial"
   nmcli connection reload
+  previous=$(cat "$trial/previous")
   [ -z "$previous" ] || nmcli connection up uuid "$previous" ifname "$interface"
 }
 
@@ -45,35 +88,61 @@ case $1 in
       *unmanaged*) fail "NetworkManager does not manage $interface: see nmcli device" ;;
       *unavailable*) fail "$interface is unavailable: plug in its cable, or switch Wi-Fi on" ;;
     esac
-    ! systemctl --quiet is-active "$unit" ||
-      fail "an earlier trial of $interface is still connecting, or has other settings: apply again later"
+    lock
+    # A trial that replaces another returns to the connection from before both.
+    previous=$(cat "$trial/previous" 2>/dev/null) ||
+      previous=$(nmcli -g UUID,DEVICE connection show --active | sed -n "s/:$interface\$//p")
+    connection=$(ssh_process)
+    end_without_undo
+    install -D -m 600 "$wanted" "$trial/profile"
+    echo "$previous" >"$trial/previous"
+    if may_lose_address; then echo "$3" >"$trial/deferred"; fi
     systemd-run --quiet --collect --unit "$unit" --property "RuntimeDirectory=$unit" \
-      "$0" switch "$interface" "$3" "$(ssh_process)"
+      "$0" switch "$interface" "$3" "$connection" || { rm -r "$trial"; exit 1; }
+    flock --unlock 9
+    await_switch
     ;;
   switch)
-    if [ -n "$4" ]; then
-      while [ -d "/proc/$4" ]; do sleep 0.2; done
-    else
-      sleep 30 # another kind of connection, whose end cannot be seen
-    fi
-    previous=$(nmcli -g UUID,DEVICE connection show --active | sed -n "s/:$interface\$//p")
     trap undo EXIT
-    install -D -m 600 "$wanted" "$on_trial"
+    trap 'give_up "it was stopped, or the machine restarted"' TERM
+    note "the machine restarted"
+    if [ -e "$trial/deferred" ]; then
+      if [ -n "$4" ]; then
+        while [ -d "/proc/$4" ]; do sleep 0.2; done
+      else
+        sleep 30 # another kind of connection, whose end cannot be seen
+      fi
+      rm "$trial/deferred"
+    fi
+    install -D -m 600 "$trial/profile" "$on_trial"
     nmcli connection reload
     # By file name, so that an invalid profile fails instead of bringing up the one in /etc.
-    nmcli connection up filename "$on_trial"
-    cp "$on_trial" "$active"
+    nmcli connection up filename "$on_trial" ||
+      give_up "$interface did not connect. Check the addresses, or the Wi-Fi name and password; see journalctl -u NetworkManager"
+    gateway=$(static 3)
+    [ -z "$gateway" ] || answers "$gateway" || give_up "the gateway $gateway did not answer"
+    touch "$trial/active"
     sleep "$3"
+    give_up "no apply kept it within $3 s"
     ;;
   keep)
+    [ ! -e "$trial/deferred" ] ||
+      fail "ON TRIAL: $interface switches when this run ends. Apply again within $(cat "$trial/deferred") s, at the new address, or the change is undone"
     lock
-    [ -e "$active" ] || fail "too late: the settings of $interface were undone; apply again"
-    cp "$active" "$kept~" # NetworkManager ignores this name
-    sync "$kept~"
-    mv "$kept~" "$kept"
-    sync "${kept%/*}"
-    systemctl kill --signal KILL "$unit" # any other signal could run its trap
-    rm -f "$active" "$on_trial"
-    nmcli connection reload
+    if [ -e "$trial/active" ]; then
+      cp "$trial/profile" "$kept~" # NetworkManager ignores this name
+      sync "$kept~"
+      mv "$kept~" "$kept"
+      sync "${kept%/*}"
+      end_without_undo
+      rm -f "$on_trial"
+      nmcli connection reload
+    elif [ -e "$trial" ]; then
+      fail "$interface is still switching: apply again in a moment"
+    elif ! cmp -s "$wanted" "$kept"; then
+      fail "the trial was undone: $(cat "$reason")"
+    fi
+    rm -f "$reason"
+    sync "${reason%/*}"
     ;;
 esac
