@@ -12,11 +12,12 @@ import warnings
 warnings.filterwarnings("ignore", module=r"asyncssh(\.|$)")
 
 import asyncssh  # noqa: E402
+from asyncssh.constants import OPEN_ADMINISTRATIVELY_PROHIBITED  # noqa: E402
 
 # The import creates no garbage, and scanning its objects would stall each full collection 25 ms.
 gc.freeze()
 
-__all__ = ["asyncssh", "ping", "prefer_rsa_sha512"]
+__all__ = ["OPEN_ADMINISTRATIVELY_PROHIBITED", "asyncssh", "ping", "prefer_rsa_sha512"]
 
 
 async def ping(connection: asyncssh.SSHClientConnection) -> None:

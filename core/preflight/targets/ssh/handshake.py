@@ -16,7 +16,11 @@ import msgspec
 from preflight.errors import TargetOfflineError, TargetUnreachable
 from preflight.interfaces.target import WarningNotice
 from preflight.project.untemplated import password_hint
-from preflight.system.asyncssh_adapter import asyncssh, prefer_rsa_sha512
+from preflight.system.asyncssh_adapter import (
+    OPEN_ADMINISTRATIVELY_PROHIBITED,
+    asyncssh,
+    prefer_rsa_sha512,
+)
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.ssh.algorithms import algorithm_options
 from preflight.targets.ssh.auth import Credentials, LastKeyCache, key_digest, ordered_keys
@@ -311,7 +315,7 @@ class Client(asyncssh.SSHClient):
                 if not login.agent_first and login.credentials.agent and login.credentials.keys:
                     return _RetryError(error, msgspec.structs.replace(login, agent_first=True))
                 return error
-            case asyncssh.ChannelOpenError(code=asyncssh.OPEN_ADMINISTRATIVELY_PROHIBITED):
+            case asyncssh.ChannelOpenError() if exc.code == OPEN_ADMINISTRATIVELY_PROHIBITED:
                 return TargetUnreachable(
                     f"the jump host forbids forwarding to {endpoint}: check AllowTcpForwarding "
                     "and PermitOpen in its sshd_config, and the key's options in authorized_keys"
