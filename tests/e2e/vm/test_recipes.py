@@ -189,6 +189,7 @@ def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tm
         "volume": 63,
         "screen_output": "Virtual-1",
         "gate": "127.0.0.1",
+        "tunnel_key": "secret:tunnel-key",
         "tunnel_port": 2201,
     }
     configure(project, vars=variables)
