@@ -30,7 +30,7 @@ _POLL_S = 0.05
 
 
 def identity_of(status: os.stat_result) -> str:
-    return f"{status.st_ino} {status.st_size} {status.st_mtime_ns}"
+    return f"{status.st_ino} {status.st_size} {status.st_mtime_ns or 0}"  # a bundle has no times
 
 
 class ListedFile(NamedTuple):
