@@ -141,6 +141,10 @@ ADD_FILM = "mkdir -p films /srv/films && echo film >films/day.mp4"
 MOTD = dict(files("docs/plugins/write-a-plugin.md"))["preflight-plugin-motd"]
 
 SETUP = {
+    "docs/guides/network-sound-display.md": """
+        ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
+        echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
+    """,
     "docs/guides/update-films.md": ADD_FILM,
     "docs/guides/video-player.md": ADD_FILM,
     "docs/guides/watch.md": """
