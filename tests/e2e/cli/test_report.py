@@ -231,3 +231,12 @@ def test_count_of_deletions_is_true_when_the_diff_is_cut(tmp_path, count, line):
     (tmp_path / "site.yml").write_text(f"tasks: [{{{task}}}]")
     assert f"  {count} deletions" in preflight(tmp_path, "check", "site.yml").out
     assert f"  {line} deletions" in preflight(tmp_path, "apply", "site.yml").out
+
+
+def test_refused_retry_advises_apply(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    tasks = "tasks: [{name: A, file: {dest: a, content: old}}, {name: B, shell: {script: exit 1}}]"
+    (tmp_path / "site.yml").write_text(tasks)
+    assert preflight(tmp_path, "apply", "site.yml").code == 1
+    (tmp_path / "site.yml").write_text(tasks.replace("old", "new"))
+    assert "Next: preflight apply site.yml" in preflight(tmp_path, "retry").out

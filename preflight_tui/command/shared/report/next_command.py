@@ -100,7 +100,7 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
                 others = ",".join(f"!{name}" for name in sorted(left_out))
                 return again("If the earlier waves need the fix too", "apply", *_flag("-t", others))
         return None
-    if results.waves.status.needs_apply or (results.waves.plan and results.problems.needs_apply):
+    if results.waves.status.needs_apply or results.problems.needs_apply:
         if review:
             return again("Next", "check", *_flag("--save", review_file or "review.json"))
         return again("Next", "apply")
