@@ -138,6 +138,13 @@ def test_the_same_address_takes_one_apply_and_needs_a_gateway_that_answers(machi
     assert "up to 255" in project.run("check", code=1)
     project.write(*recipe("Address", interface="eth7"))
     assert "no interface eth7" in project.run("check", code=1)
+    project.write(*recipe("Address", gateway=""))
+    assert "write all three" in project.run("check", code=1)
+    project.write(*recipe("Address", gateway="none"))
+    project.run("apply")
+    assert machine.run("nmcli -g IP4.GATEWAY device show eth0") == ""
+    machine.run("nmcli connection up original")
+    project.run("check", "--exit-code", code=4)
     project.converge(*recipe("Address"))
 
     project.write(*recipe("Address", gateway="10.0.2.1"))

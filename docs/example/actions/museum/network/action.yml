@@ -4,7 +4,7 @@ description: Sets an address or joins Wi-Fi, with NetworkManager. Settings that 
 inputs:
   interface: {type: string, required: true, description: "such as eth0 or wlan0"}
   address: {type: string, default: "", description: "such as 192.0.2.51/24; DHCP if empty"}
-  gateway: {type: string, default: "", description: "the router, for a static address"}
+  gateway: {type: string, default: "", description: "the router of a static address, or none"}
   dns: {default: [], description: a list of name servers}
   ssid: {type: string, default: "", description: the name of the Wi-Fi network}
   password: {type: string, default: "", description: "its WPA password, from a secret"}
@@ -15,11 +15,14 @@ tasks:
   - name: Check the addresses
     assert:
       that:
-        - address is match('(([0-9]+[.]){3}[0-9]+/([1-9]|[12][0-9]|3[0-2]))?$')
-        - gateway is match('(([0-9]+[.]){3}[0-9]+)?$')
+        - address is match('(([0-9]+[.]){3}[0-9]+/([89]|[12][0-9]|3[0-2]))?$')
+        - gateway is match('(([0-9]+[.]){3}[0-9]+|none)?$')
+        - address == '' or gateway == 'none' or (gateway != '' and dns | length > 0)
         - dns | join(' ') is match('(([0-9]+[.]){3}[0-9]+ ?)*$')
-        - ([address, gateway, dns] | join(' ')) is not search('25[6-9]|2[6-9][0-9]|[3-9][0-9]{2}|[0-9]{4}')
-      fail_msg: "write them like this, with numbers up to 255: address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1]"
+        - ([address, gateway, dns] | join(' ')) is not search('25[6-9]|2[6-9][0-9]|[3-9][0-9]{2}|[0-9]{4}|(^|[^0-9])0[0-9]')
+      fail_msg: >-
+        write all three, with numbers up to 255: address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1].
+        Without a router, write gateway: none
 
   - name: Look at the interface
     read_only: true
@@ -45,28 +48,16 @@ tasks:
       mode: "0600"
       show_diff: "{{ ssid == '' }}"
 
-  - name: Try the settings
-    shell:
-      cmd: /usr/local/sbin/network-trial
-      args: [try, "{{ interface }}", "{{ undo_after }}"]
-      unless:
-        - sh
-        - -c
-        - |
-          current=/run/network-trial-$0/profile
-          [ -e "$current" ] || current=/etc/NetworkManager/system-connections/preflight-$0.nmconnection
-          cmp -s "/etc/network-trial/$0" "$current" || exit 1
-        - "{{ interface }}"
-
   # Fails if the trial needs a second apply, so that the machine does not count as up to date.
-  - name: Keep the settings
+  - name: Try the settings, and keep them
     shell:
       cmd: /usr/local/sbin/network-trial
-      args: [keep, "{{ interface }}"]
+      args: [apply, "{{ interface }}", "{{ undo_after }}"]
       unless:
         - sh
         - -c
         - |
           [ ! -e "/run/network-trial-$0" ] && [ ! -e "/etc/network-trial/$0.undone" ] &&
+            [ "$(nmcli -g GENERAL.CONNECTION device show "$0")" = "preflight-$0" ] &&
             cmp -s "/etc/network-trial/$0" "/etc/NetworkManager/system-connections/preflight-$0.nmconnection" || exit 1
         - "{{ interface }}"

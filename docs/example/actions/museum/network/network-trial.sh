@@ -3,6 +3,7 @@
 #
 #   network-trial try INTERFACE SECONDS   switch, and switch back SECONDS later
 #   network-trial keep INTERFACE          make the switch permanent
+#   network-trial apply INTERFACE SECONDS try, unless these settings are in use, and then keep
 #
 # A switch that may take away the interface's address waits until this SSH connection has ended.
 # "keep" must be called after the switch, which proves that the controller still gets through.
@@ -40,6 +41,15 @@ ssh_process() {
 
 # Prints field 1 (address), 2 (prefix) or 3 (gateway) of the static address on trial.
 static() { sed -n 's/^address1=//p' "$trial/profile" | tr / , | cut -d, -f"$1"; }
+
+is_kept_and_active() {
+  cmp -s "$wanted" "$kept" &&
+    [ "$(nmcli -g GENERAL.CONNECTION device show "$interface")" = "preflight-$interface" ]
+}
+
+is_in_use() {
+  if [ -e "$trial" ]; then cmp -s "$wanted" "$trial/profile"; else is_kept_and_active; fi
+}
 
 may_lose_address() {
   addresses=$(ip -4 -oneline address show dev "$interface")
@@ -82,6 +92,10 @@ undo() {
 }
 
 case $1 in
+  apply)
+    is_in_use || "$0" try "$interface" "$3"
+    exec "$0" keep "$interface"
+    ;;
   try)
     state=$(nmcli -g GENERAL.STATE device show "$interface")
     case $state in
@@ -139,7 +153,7 @@ case $1 in
       nmcli connection reload
     elif [ -e "$trial" ]; then
       fail "$interface is still switching: apply again in a moment"
-    elif ! cmp -s "$wanted" "$kept"; then
+    elif ! is_kept_and_active; then
       fail "the trial was undone: $(cat "$reason")"
     fi
     rm -f "$reason"
