@@ -162,6 +162,30 @@ def test_the_same_address_takes_one_apply_and_needs_a_gateway_that_answers(machi
     project.converge(*recipe("Address"))
 
 
+def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
+    (restrictions,) = blocks(GUIDE, "text")
+    machine.run(f"useradd tunnel; echo '{restrictions}' >>/etc/ssh/sshd_config")
+    machine.run("systemctl reload ssh")
+    use_network_manager(machine)
+    tunnel = {"gate": "127.0.0.1", "tunnel_port": 2201, "tunnel_key": "secret:tunnel-key"}
+    configure(project, vars=tunnel)
+    project.write(*recipe("Tunnel key"))
+    project.run("apply")
+    files = "cksum /etc/tunnel.key /etc/systemd/system/tunnel.service"
+    before = machine.run(files)
+    for mistake in ({"tunnel_key": "secret:typo"}, {"gate": "gate.invalid"}):
+        configure(project, vars=tunnel | mistake)
+        project.run("apply", code=1)
+        assert machine.run(files) == before
+
+    project.write(*recipe("Address", gateway="none"))
+    project.run("apply", "-e", f"ip={LEASED}")
+    assert "ON TRIAL" in project.run("apply", "-e", f"ip={ROUTER}", code=1)
+    machine.forward_to(LEASED)
+    machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
+    assert "right and free" in machine.run("cat /etc/network-trial/eth0.undone")
+
+
 def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
     machine.run(ACCESS_POINT)
     use_network_manager(machine)

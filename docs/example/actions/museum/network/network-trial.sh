@@ -132,7 +132,7 @@ case $1 in
     nmcli connection reload
     # By file name, so that an invalid profile fails instead of bringing up the one in /etc.
     nmcli connection up filename "$on_trial" ||
-      give_up "$interface did not connect. Check the addresses, or the Wi-Fi name and password; see journalctl -u NetworkManager"
+      give_up "$interface did not connect. Check that the address is right and free, or the Wi-Fi name and password; see journalctl -u NetworkManager"
     gateway=$(static 3)
     [ -z "$gateway" ] || answers "$gateway" || give_up "the gateway $gateway did not answer"
     touch "$trial/active"
