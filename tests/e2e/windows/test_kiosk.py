@@ -83,10 +83,9 @@ def test_fresh_machine_becomes_a_browser_kiosk(server, tmp_path):
     settings = json.loads(file.read_bytes()) | {"browser": str(machine.bin / "browser")}
     file.write_text(json.dumps(settings))
     launcher = [machine.bin / "powershell.exe", "-File", file.with_suffix(".ps1")]
-    profile = tmp_path / "Preflight Browser/browser/Default"
+    profile = machine.drive / "Users/operator/AppData/Local/Preflight Browser/browser/Default"
     write_tree(profile, {"Cache/old-page": b"", "Cookies": b""})
-    env = os.environ | {"LOCALAPPDATA": str(tmp_path)}
-    subprocess.run(launcher, env=env, timeout=120, check=True, capture_output=True)
+    subprocess.run(launcher, timeout=120, check=True, capture_output=True)
     assert os.listdir(profile) == ["Cookies"]
     assert log.read_text().splitlines() == ["--kiosk", URL]
 
