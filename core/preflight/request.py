@@ -39,7 +39,6 @@ from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder
 from preflight.records.run_folders import PastRun
 from preflight.run.rollout.outcome import follow_rollout
-from preflight.run.scheduling.concurrent_runs import IfBusy
 from preflight.system.atomic import atomic_write
 
 _MAX_REVIEW_BYTES = 256 * 1024 * 1024
@@ -49,6 +48,9 @@ _PROGRESS_EVENT = re.compile(
     rb'\{"type":"(run_started|target_started|task_started|task_finished|item_finished'
     rb'|health_checked|target_judged|wave_changed|rollout_planned|rollout_changed)"'
 )
+
+IfBusy = Literal["go", "wait", "leave"]
+"""The response to a concurrent run: continue, wait for it, or exit."""
 
 
 class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -95,11 +95,11 @@ def run(args: Namespace) -> int:
         return in_console.run(args)
     from msgspec import structs
 
+    from preflight.engine.concurrent_runs import released_targets
     from preflight.errors import ConfigError
     from preflight.history.past_runs import find_run
     from preflight.request import retry_request
     from preflight.run.link.protocol import is_listening
-    from preflight.run.scheduling.concurrent_runs import released_targets
     from preflight_tui.command.shared.execution import run_request
     from preflight_tui.command.shared.preparation import plugin_search
     from preflight_tui.command.shared.secret_vars import sources

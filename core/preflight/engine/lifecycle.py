@@ -17,7 +17,13 @@ from msgspec.structs import replace
 from preflight import __version__, debug_log
 from preflight.control import RunControl
 from preflight.engine.abandoned_triggers import abandoned_triggers
-from preflight.engine.halted_changes import edited_since, halted_changes
+from preflight.engine.concurrent_runs import (
+    ActiveRun,
+    find_active_runs,
+    wait_for_runs,
+    without_released,
+)
+from preflight.engine.halted_changes import edited_since, halted_changes, leave_word
 from preflight.engine.note_settings import note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
@@ -52,6 +58,7 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
+from preflight.run.rollout.outcome import RolloutOutcome
 from preflight.run.rollout.planning import (
     going_on_without,
     left_behind,
@@ -59,12 +66,6 @@ from preflight.run.rollout.planning import (
     untested_handlers,
 )
 from preflight.run.runner import Runner, RunOptions
-from preflight.run.scheduling.concurrent_runs import (
-    ActiveRun,
-    find_active_runs,
-    wait_for_runs,
-    without_released,
-)
 from preflight.run.state.digests import Digests, ensure_key, random_key
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.target.target_run import TargetRun
@@ -121,7 +122,9 @@ class Engine:
         if request.dry_run and request.health == "auto":
             with suppress(ConfigError):  # a check does not depend on its waves
                 self._rollout_of_apply = prepared.plan_rollout()
+        self._outcome = RolloutOutcome()
         if self._rollout is not None:
+            self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
         self._identity = vault.keys_text  # set only if the tasks of this run need the key
         self._warnings: list[str] = []
@@ -234,7 +237,7 @@ class Engine:
                 self._context,
                 self._run_options(),
                 at_start=partial(wait_for_runs, self._other_runs) if waits else None,
-                at_end=self._close_event_sources,
+                at_end=self._finish,
                 create_run=TargetRun if self._workers is None else self._workers.create_run,
             ).run()
 
@@ -462,7 +465,7 @@ class Engine:
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
             rollout=self._rollout,
-            halted_changes=lambda target: halted_changes(prepared, self._config.bases, target),
+            halted_changes=partial(halted_changes, prepared, self._config.bases),
             rollout_of_apply=self._rollout_of_apply,
             started_by=_operator(),
             sources=task_sources(prepared.playbook),
@@ -477,8 +480,9 @@ class Engine:
         if self._workers is not None:
             self._workers.show_wire()
 
-    async def _close_event_sources(self) -> None:
-        """Close everything that could emit an event after ``run_finished``."""
+    async def _finish(self) -> None:
+        """Leave word of a halt, and close all that could emit an event after ``run_finished``."""
+        await leave_word(self._prepared, self._plans, self._context, self._outcome)
         await self._inspector.close()
         self._trace.close()
 

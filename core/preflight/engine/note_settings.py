@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from preflight.engine.preparation import Prepared
 from preflight.engine.run_config import task_definitions
-from preflight.events import RolloutPlan
+from preflight.events import Basis, RolloutPlan, TaskFinished
 from preflight.events.types import timestamp
 from preflight.history.past_applies import past_applies
 from preflight.notes.keeper import NoteSettings
 from preflight.notes.storage import Run
 from preflight.records.run_folders import runs_folder
-from preflight.run.rollout.outcome import follow_rollout
+from preflight.run.rollout.outcome import PastApply, follow_rollout
 from preflight.run.state.digests import Digests
 
 
@@ -24,6 +26,8 @@ def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) 
     recorded = frozenset(run.name for run in runs_folder(prepared.project.folder).glob("*"))
     # No key is common to all checkouts. Only the login that runs these tasks gets their digests.
     definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
+    retried = _retried(prepared)
+    retried_run = Run(retried.started.run_id, retried.started.ts) if retried else None
     return NoteSettings(
         project=prepared.project.project,
         playbook=prepared.playbook_name,
@@ -31,7 +35,8 @@ def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) 
         started_at=timestamp(),
         reviewed_at=request.review.checked_at if request.review else "",
         known_runs=recorded - {run_id},
-        retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), _retried(prepared)),
+        retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), retried_run),
+        retried_bases=_common_bases(retried) if retried else {},
         halted_runs=_halted_runs(prepared, rollout) if rollout else {},
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
@@ -41,17 +46,31 @@ def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) 
     )
 
 
-def _retried(prepared: Prepared) -> Run | None:
+def _retried(prepared: Prepared) -> PastApply | None:
     """Return the apply that a retry continues, through any retries in between."""
     if prepared.request.retry is None:
         return None
     wanted, found = prepared.request.retry.run_id, None
     for past in past_applies(prepared.project.folder, prepared.playbook.path):
         if past.started.run_id == wanted:
-            wanted, found = past.started.retry_of, Run(past.started.run_id, past.started.ts)
+            wanted, found = past.started.retry_of, past
         if not wanted:
             break
     return found
+
+
+def _common_bases(past: PastApply) -> dict[str, Basis]:
+    """Return what each task's bases had in common, which holds for an unreached target too."""
+    bases: dict[str, Basis] = {}
+    for event in past.events:
+        if isinstance(event, TaskFinished) and (basis := event.basis):
+            common = bases.get(event.task, basis)
+            bases[event.task] = replace(
+                common,
+                variables=basis.variables if basis.variables == common.variables else "",
+                sources=basis.sources if basis.sources == common.sources else "",
+            )
+    return bases
 
 
 def _halted_runs(prepared: Prepared, rollout: RolloutPlan) -> dict[str, str]:

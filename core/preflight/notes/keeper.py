@@ -9,6 +9,7 @@ the target's tasks have ended              only those stay that the state still 
 a handler has run for another controller   that entry is done, so its state can drop it
 a rollout turns a healthy target unwell    it is noted as broken
 an apply finds it healthy                  it is no longer broken
+a rollout breaks another target and halts  that is noted, until a suspect task runs here
 =========================================  ===============================================
 """
 
@@ -16,17 +17,17 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from functools import partial
 from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
-from preflight.events import HealthChecked, HealthPhase
+from preflight.events import Basis, HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
 from preflight.notes.answers import Recalled, Standing
-from preflight.notes.storage import Due, Note, Run, read_note, write_note
+from preflight.notes.storage import Due, Halt, Note, Run, read_note, write_note
 
 T = TypeVar("T")
 
@@ -43,6 +44,7 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     reviewed_at: str = ""
     known_runs: frozenset[str] = frozenset()
     retried: dict[str, Run | None] = {}  # by target that has tasks left
+    retried_bases: dict[str, Basis] = {}  # by task; a part that differed between targets is empty
     halted_runs: dict[str, str] = {}  # by target, as this controller has recorded them
     changing_tasks: frozenset[str] = frozenset()
     handlers: dict[str, list[str]] = {}  # with their causes
@@ -79,21 +81,41 @@ class NoteKeeper:
         if not self._has_changed:
             await self._read()
             self._found = self._note
-        if is_first and (other := self._changed_since_retried(target.name)):
+        if is_first and (others := self._runs_since_retried()):
             self._warn(
-                f"run {other} of another checkout has changed this target since the run that you "
-                "retry, and a retry may undo that: update this checkout, then use apply"
+                f"run {others[-1]} of another checkout has changed this target since the run that "
+                "you retry: this checkout may be out of date"
             )
 
     @property
-    def has_handlers(self) -> bool:
-        return self._settings.may_write and bool(self._settings.handlers)
+    def may_write(self) -> bool:
+        return self._settings.may_write
 
     @property
     def standing(self) -> Standing:
         note, is_newer = self._note, self._is_newer_than_halt()
         is_recorded = note.broken_by in self._settings.known_runs and not is_newer
-        return Standing(is_newer, "" if is_recorded else note.broken_at, note.passed_at)
+        halts = tuple(halt for halt in note.halts if halt.run.id not in self._settings.known_runs)
+        return Standing(is_newer, "" if is_recorded else note.broken_at, note.passed_at, halts)
+
+    def overtaken_tasks(self) -> dict[str, str]:
+        """Map the tasks that another checkout has applied since the retried run to its run."""
+        others = self._runs_since_retried()
+        return {task: run for task, run in self._found.changed_by.items() if run in others}
+
+    async def is_edited(
+        self, task: str, basis_of: Callable[[Mapping[str, list[str]]], Awaitable[Basis]]
+    ) -> bool:
+        """Return whether a task is known to differ from the one in the retried run."""
+        if (then := self._settings.retried_bases.get(task)) is None:
+            return False
+        now = await basis_of(then.files)
+        parts = [
+            (then.task, now.task),
+            (then.variables, now.variables),
+            (then.sources, now.sources),
+        ]
+        return any(old and old != new for old, new in parts)
 
     def recall(self, handler: str) -> Recalled:
         settings, found = self._settings, self._found
@@ -117,6 +139,9 @@ class NoteKeeper:
         """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
         await self._update(partial(self._settled, left, statuses))
 
+    async def note_halts(self, halts: Iterable[Halt]) -> None:
+        await self._update(partial(replace, halts=tuple(halts)))
+
     async def note_health(
         self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
     ) -> HealthChecked:
@@ -137,9 +162,19 @@ class NoteKeeper:
             runs=_latest([*note.runs, self._run]),
             due=tuple(dict.fromkeys([*note.due, *added])),
             done=tuple(due for due in note.done if due not in added),
+            halts=tuple(halt for halt in note.halts if task not in halt.suspects),
         )
 
     def _settled(self, left: Collection[Due], statuses: Mapping[str, str], note: Note) -> Note:
+        changed = (task for task, status in statuses.items() if status == "changed")
+        if latest := dict.fromkeys(
+            self._settings.changing_tasks.intersection(changed), self._run.id
+        ):
+            runs = {run.id for run in note.runs}
+            kept = {task: run for task, run in note.changed_by.items() if run in runs}
+            note = replace(note, changed_by=kept | latest)
+        if not self._settings.handlers:
+            return note
         unknown = self._unknown()
         done = [due for due in unknown if statuses.get(due.handler) in ("ok", "changed")]
         seen = [due for due in unknown if due.handler in self._recalled and due not in done]
@@ -170,17 +205,18 @@ class NoteKeeper:
         halted = self._settings.halted_runs.get(self._target.name) if self._target else None
         return halted in [run.id for run in self._found.runs[:-1]]
 
-    def _changed_since_retried(self, target: str) -> str:
-        """Name the last unknown run since. Clocks decide if the retried run left no trace here."""
-        retried, runs = self._settings.retried.get(target), self._found.runs
+    def _runs_since_retried(self) -> list[str]:
+        """Return the unknown runs since. Clocks decide if the retried run left no trace here."""
+        retried = self._settings.retried.get(self._target.name) if self._target else None
+        runs = self._found.runs
         if retried is None or self._run in runs:
-            return ""
+            return []
         ids = [run.id for run in runs]
         if retried.id in ids:
             later = ids[ids.index(retried.id) + 1 :]
         else:
             later = [run.id for run in runs if run.started_at > retried.started_at]
-        return next((run for run in reversed(later) if run not in self._settings.known_runs), "")
+        return [run for run in later if run not in self._settings.known_runs]
 
     def _unknown(self) -> list[Due]:
         """Return the entries of unknown runs. The cause's handlers stand in for one now gone."""

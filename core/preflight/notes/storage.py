@@ -45,6 +45,16 @@ class Due(msgspec.Struct, frozen=True, order=True):
     run: str
 
 
+class Halt(msgspec.Struct, frozen=True, kw_only=True):
+    """The rollout ``run`` broke ``target``, and halted before it reached the note's own target."""
+
+    run: Run
+    target: str
+    tasks: frozenset[str]  # that changed it
+    digest: str  # of all those tasks together, so that no single value can be guessed from it
+    suspects: frozenset[str]  # those that no healthy target got
+
+
 class Note(msgspec.Struct, frozen=True, kw_only=True):
     """What a target remembers of one playbook. Each time is the start of a run, or empty."""
 
@@ -53,6 +63,8 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     due: tuple[Due, ...] = ()
     done: tuple[Due, ...] = ()  # by another controller than the one that left them due
     definitions: dict[str, str] = {}  # the digest of each handler as it last ran
+    changed_by: dict[str, str] = {}  # by task, the last run that completed a change with it
+    halts: tuple[Halt, ...] = ()
     settled_at: str = ""  # that apply left no other handler due
     passed_at: str = ""  # that rollout left the target healthy
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy

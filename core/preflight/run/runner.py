@@ -32,6 +32,7 @@ from preflight.events import (
     TaskSource,
 )
 from preflight.events.types import RECORD_FORMAT
+from preflight.notes.answers import HaltedChanges
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
 from preflight.run.scheduling.barriers import barriers_for
@@ -66,7 +67,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     has_health: bool = False
     health_only: bool = False
     lacks_approved_target: bool = False
-    halted_changes: Callable[[str], Awaitable[set[str]]] | None = None
+    halted_changes: HaltedChanges | None = None
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+from preflight.engine.concurrent_runs import find_active_runs, without_released
 from preflight.errors import ConfigError
 from preflight.request import load_request, reviewed_request, write_reviewed
-from preflight.run.scheduling.concurrent_runs import find_active_runs, without_released
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.actions.variables import describe_overrides, variable_notes
 from preflight_tui.console.interface import Console

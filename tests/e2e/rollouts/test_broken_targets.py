@@ -4,6 +4,7 @@ import json
 import shutil
 import socket
 import sys
+from contextlib import contextmanager
 
 import pytest
 
@@ -234,17 +235,60 @@ def test_the_hint_after_a_retry_leaves_out_what_the_retry_did(site):
     assert "apply site.yml -t '!c'" in site.run("retry", "-t", "!c")
 
 
-def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
-    site.apply("-e", "style=bad", code=1)
+@contextmanager
+def switched_off(site, name):
+    on = f'"{name}", "transport": "local"'
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        off = f'"ssh", "address": "127.0.0.1", "port": {closed.getsockname()[1]}'
-        site.edit("preflight.yml", '"a", "transport": "local"', f'"a", "transport": {off}')
+        port = closed.getsockname()[1]
+        off = f'"{name}", "transport": "ssh", "address": "127.0.0.1", "port": {port}'
+        site.edit("preflight.yml", on, off)
+        yield
+        site.edit("preflight.yml", off, on)
+
+
+def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
+    site.apply("-e", "style=bad", code=1)
+    with switched_off(site, "a"):
         site.run("retry", code=1)
         assert "-t '!a'" in site.apply("-e", "style=bad", code=1)
         assert site.showing("bad") == "a"
         assert "halted" not in site.apply("-e", "style=new", code=1)
     assert site.showing("new") == "bc"
+
+
+def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkouts(site):
+    screen = f"{site.folder}/{{{{ screen }}}}"
+
+    def checkout(name, page):
+        job = Kiosks(site.folder / name)
+        job.configure()
+        (job.folder / "home").symlink_to(site.folder / "home")  # with the targets' notes
+        copy = {"file": {"src": "{{ page }}", "dest": "{{ dest }}"}}
+        action = {"name": "show", "inputs": {"page": {"type": "path"}, "dest": {}}, "tasks": [copy]}
+        job.write("actions/show/action.yml", json.dumps(action))
+        show = {"uses": "show", "with": {"page": "page", "dest": screen}}
+        job.playbook(show, health=[sh(f"! grep -q bad {screen}")], rollout={"waves": 1})
+        job.write("page", page)
+        return job
+
+    checkout("first", "bad").apply("--processes", "2", code=1)
+    with switched_off(job := checkout("again", "bad"), "a"):
+        assert "-t '!a'" in job.apply("--processes", "2", code=1)
+    assert site.showing("bad") == "a"
+    with switched_off(job := checkout("fixed", "new"), "a"):
+        assert "halted" not in job.apply(code=1)
+    assert site.showing("new") == "bc"
+
+
+@pytest.mark.parametrize(("later", "code"), [("v3", 3), ("v2", 0)])
+def test_a_retry_does_not_undo_a_later_apply_of_another_checkout(site, later, code):
+    site.configure(sh("true"), style="v2")
+    with switched_off(site, "c"):
+        site.apply(code=1)
+    site.apply_elsewhere("-e", f"style={later}", "--run-id", "ci")
+    assert ("would undo what run ci has set" in site.run("retry", code=code)) == bool(code)
+    assert site.showing(later) == "abc"
 
 
 def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):

@@ -26,7 +26,7 @@ from preflight.events import (
     WaveChanged,
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
-from preflight.notes.answers import still_broken
+from preflight.notes.answers import HaltedChanges, open_halts, still_broken
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
 from preflight.run.rollout.judging import Judge, describe
@@ -63,7 +63,7 @@ class Rollout:
         concurrency: int,
         *,
         is_retry: bool,
-        halted_changes: Callable[[str], Awaitable[set[str]]] | None,
+        halted_changes: HaltedChanges | None,
     ) -> None:
         self._halted_changes = halted_changes
         self._is_retry = is_retry
@@ -114,12 +114,14 @@ class Rollout:
             names = first_few(refused, _MAX_NAMES)
             self._halt(f"a retry cannot begin with {names}", needs_apply=True)
             return
-        for member in self._absent():
-            if self._halted_changes and (tasks := await self._halted_changes(member.name)):
-                self._proof.absent[member] = tasks
-        if not is_all_at_once(self._plan):
-            for member in still_broken({each: each.findings.noted for each in members}):
-                member.is_resumed |= member.state is State.QUEUED
+        noted = {each.name: each.findings.noted for each in members if each.findings != Findings()}
+        if is_all_at_once(self._plan):
+            noted.clear()
+        for name in still_broken(noted):
+            members[name].is_resumed |= members[name].state is State.QUEUED
+        if self._halted_changes:
+            blamed = await self._halted_changes([m.name for m in self._absent()], open_halts(noted))
+            self._proof.absent = {members[name]: tasks for name, tasks in blamed.items()}
         self._emit_plan()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):

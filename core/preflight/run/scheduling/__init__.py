@@ -1,1 +1,1 @@
-"""Decide when a target may run: concurrency slots, barriers, offline targets and other runs."""
+"""Decide when a target may run: concurrency slots, barriers and offline targets."""

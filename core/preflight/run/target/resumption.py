@@ -12,13 +12,15 @@ A retry leaves out the tasks that are done. That is sound under four conditions:
 The first three are tested before the target's first task, and refuse the target. The last fails
 each task that uses a field which differs (``earlier_results.py``).
 A target that has only its soak left is tested for the first, so that it does not pass its wave
-with other content than the next wave gets.
+with other content than the next wave gets. A target is also refused if the retry would undo a
+later apply from another checkout.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -44,18 +46,44 @@ from preflight.run.task.task_run import TaskRun, resolve_task
 
 
 async def obstacles_to_retry(plan: TargetPlan, context: TargetContext) -> list[Violation]:
-    """Return why the target cannot go on, if a completed task cannot be left out."""
+    """Return why the target cannot go on, if there is a reason."""
+    cause = await _outdated_result(plan, context) or await _newer_change(plan, context)
+    if not cause:
+        return []
+    first, reason = plan.tasks[0] if plan.tasks else plan.completed[0].spec, Reason.NOT_RESUMABLE
+    return [Violation(task=first.key, module=first.module, reason=reason, message=cause)]
+
+
+async def _outdated_result(plan: TargetPlan, context: TargetContext) -> str:
     expected = _expected_paths(plan, context)
     for task in plan.completed:
         cause = await _edit_since(task, context) or _reordering(task, plan, context)
         if not cause and task.spec.key in expected:
             cause = await _loss(task.spec, expected[task.spec.key], plan, context)
         if cause:
-            message = f"a retry leaves out {task.spec.key}, which is done, but {cause}: use apply"
-            first = plan.tasks[0] if plan.tasks else task.spec
-            reason = Reason.NOT_RESUMABLE
-            return [Violation(task=first.key, module=first.module, reason=reason, message=message)]
-    return []
+            return f"a retry leaves out {task.spec.key}, which is done, but {cause}: use apply"
+    return ""
+
+
+async def _newer_change(plan: TargetPlan, context: TargetContext) -> str:
+    """Name an unedited task that another checkout has applied since, with another result."""
+    runs = context.note.overtaken_tasks()
+    for spec in (spec for spec in plan.tasks if spec.key in runs and not spec.on_change):
+        inputs = resolve_task(context, spec)
+        if inputs.module.is_command or context.bases is None or context.dry_run:
+            continue
+        if not await context.note.is_edited(spec.key, partial(context.bases.of, inputs, plan.host)):
+            silent = _silent_check(spec, plan, context)
+            await silent.run()
+            if silent.outcomes.counts.changed:
+                problem = f"a retry would undo what run {runs[spec.key]} has set with {spec.key}"
+                return f"{problem}: update this checkout, then use apply"
+    return ""
+
+
+def _silent_check(spec: TaskSpec, plan: TargetPlan, context: TargetContext) -> SilentPass:
+    dry = replace(context, dry_run=True, review=None, state=None)
+    return SilentPass(replace(plan, tasks=[spec]), dry)
 
 
 def finished_changes(plan: TargetPlan, context: TargetContext) -> list[Effects]:
@@ -174,8 +202,7 @@ class _Uses:
 
 async def _loss(spec: TaskSpec, paths: list[str], plan: TargetPlan, context: TargetContext) -> str:
     """Name one of the ``paths`` that is gone, if an apply would bring it back."""
-    dry = replace(context, dry_run=True, review=None, state=None)
-    silent = SilentPass(replace(plan, tasks=[spec]), dry)
+    silent = _silent_check(spec, plan, context)
     try:
         missing = await TaskRun(silent.context, spec, 0).missing_paths(paths)
     except PreflightError:  # as when a later task has closed the folder, or changed the password

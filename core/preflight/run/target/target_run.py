@@ -166,7 +166,7 @@ class TargetRun:
         await tasks.run()
 
     async def _settle_note(self) -> None:
-        if self._context.state and self._note.has_handlers:
+        if self._context.state and self._note.may_write:
             left = await self._context.state.triggers(self._name)
             statuses = self._report.outcomes.statuses
             await self._unless_cancelled(partial(self._note.settle, left, statuses))

@@ -7,15 +7,12 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from preflight.events import TargetFinished, decode
 from preflight.records.run_folders import PastRun, RecordReader, is_pass, list_runs
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import exited_cleanly, is_listening
-
-IfBusy = Literal["go", "wait", "leave"]
-"""The response to a concurrent run: continue, wait for it, or exit."""
 
 
 class ActiveRun(NamedTuple):
