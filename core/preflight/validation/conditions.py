@@ -206,6 +206,18 @@ def json_vars(text: Text) -> set[tuple[str, ...]]:
     return _variables(text, (f.node for f in filters if f.name in ("tojson", "to_nice_json")))
 
 
+def joined_vars(text: Text) -> set[tuple[str, ...]]:
+    """Return the variables that ``join`` takes for a list, with or without a default."""
+    values: list[nodes.Node | None] = []
+    for node in _tree(text).find_all(nodes.Filter):
+        if node.name == "join" and (node.args or node.kwargs):
+            value = node.node
+            while isinstance(value, nodes.Filter) and value.name in ("default", "d"):
+                value = value.node
+            values.append(value)
+    return _variables(text, (v for v in values if not isinstance(v, nodes.List | nodes.Dict)))
+
+
 def _optional_values(text: Text) -> Iterator[nodes.Node]:
     for node in _tree(text).find_all((nodes.Filter, nodes.Test)):
         if node.name in ("default", "d", "defined", "undefined") and node.node:

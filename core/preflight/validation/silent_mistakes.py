@@ -1,6 +1,6 @@
 """Warn about templates that render without an error, but not as their author meant.
 
-A fallback hides a typo, and YAML keeps ``no`` and ``1.50`` as text.
+A fallback hides a typo, a list lacks its brackets, and YAML keeps ``no`` and ``1.50`` as text.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from preflight.project.variables import value_at
 from preflight.validation.template_files import template_files
 from preflight.validation.variables import hidden_typos
 
-_SUSPECT = re.compile(r"\|\s*(default|d|tojson|to_nice_json)\b|defined\b|\*")
+_SUSPECT = re.compile(r"\|\s*(default|d|join|tojson|to_nice_json)\b|defined\b|\*")
 _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 _UNQUOTED_FALSE = re.compile(r"""(?<![\w-])([\w-]+)['"]?: +(?i:no|off)\s*(?:[,}#]|$)""")
 
@@ -70,6 +70,10 @@ class _Finder:
                 if number := _NUMBER.fullmatch(value):
                     kind = "float" if number[1] else "int"
                     yield f"{name} is text, so * repeats it: write {name} | {kind}"
+        for path in conditions.joined_vars(text):
+            values = (value_at(plan.vars, path) for plan in self._plans)
+            if any(isinstance(v, str) and len(v) > 1 and "{{" not in v for v in values):
+                yield f"{'.'.join(path)} is text, so join separates its letters: make it a list"
         for path in conditions.json_vars(text):
             for name, value in self._texts_at(path):
                 if value.lower() in ("no", "off") and name.split(".")[-1] in self._unquoted_keys:

@@ -242,6 +242,12 @@ def _check_bits(bits: int) -> None:
         raise TemplateError("the number is too large")
 
 
+def _ends_in_literal(node: nodes.Expr) -> bool:
+    while isinstance(node, nodes.Or):
+        node = node.right
+    return isinstance(node, nodes.Const) and not isinstance(node.value, bool)
+
+
 class Rewriter(NodeTransformer):
     """Rewrites a Jinja syntax tree to use our truthiness, comparisons and limits.
 
@@ -308,6 +314,7 @@ class Rewriter(NodeTransformer):
             node.left = inner.left
             node.right = self._located(type(node)(inner.right, node.right), node)
         is_and = isinstance(node, nodes.And)
+        is_written = nodes.Const(_ends_in_literal(node))
         is_condition = id(node) in self._conditions
         if is_condition:
             self.mark_condition(node.right)  # it may be new
@@ -317,7 +324,7 @@ class Rewriter(NodeTransformer):
         test, right = self._filter(node.left, "_truth"), node.right
         # In `flag and 'a' or 'b'`, the left side can be the flag.
         if not (is_and or is_condition or isinstance(inner, nodes.And)):
-            right = self._filter(node.left, "_or_else", right)
+            right = self._filter(node.left, "_or_else", right, is_written)
         branches = (right, node.left) if is_and else (node.left, right)
         return self._located(nodes.CondExpr(test, *branches), node)
 

@@ -95,13 +95,14 @@ def truth(value: object) -> bool:
     return bool(value)  # raises UndefinedError for an undefined value
 
 
-def or_else(value: object, other: object) -> object:
+def or_else(value: object, other: object, is_written: bool) -> object:
     """Return ``value or other`` for a false ``value``, outside a condition.
 
-    A word such as ``no`` is a value too, and is kept unless ``other`` is a switch.
+    A word such as ``no`` is a value too, and is kept unless ``other`` is a switch. A text that
+    ``is_written`` out never is one, or ``allow or 'yes'`` could only ever give ``yes``.
     """
     is_switch = isinstance(other, bool) or (
-        isinstance(other, str) and other.strip().lower() in ("true", "yes")
+        not is_written and isinstance(other, str) and other.strip().lower() in ("true", "yes")
     )
     is_word = isinstance(value, str) and value != ""
     return value if is_word and not is_switch and not isinstance(other, Undefined) else other

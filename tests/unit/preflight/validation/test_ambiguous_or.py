@@ -9,7 +9,7 @@ from tests.support.command import preflight
 
 @pytest.mark.parametrize(
     ("expression", "warnings"),
-    [("a or 'yes'", 1), ("a or b", 1), ("a or c", 0), ("a or 'en'", 0), ("c or 'yes'", 0)],
+    [("a or 'yes'", 0), ("a or b", 1), ("a or c", 1), ("a or 'en'", 0), ("c or 'yes'", 0)],
 )
 def test_warning(tmp_path, expression, warnings):
     (tmp_path / "preflight.yml").touch()

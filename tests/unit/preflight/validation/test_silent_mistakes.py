@@ -23,6 +23,8 @@ def warnings(folder, tasks):
     [
         ("{'a': [mute]} | tojson", 'mute becomes the text "no"'),
         ("page | to_nice_json", "page.sound becomes"),
+        ("lang | default([]) | join(' ')", "lang is text, so join separates"),
+        ("[[lang, z] | join(','), page | join(',')]", None),
         ("z * 2", "write z | float"),
         ("url | default('x')", "did you mean 'host'"),
         ("facts.os.famly | d('x')", "did you mean 'family'"),

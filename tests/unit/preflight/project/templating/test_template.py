@@ -423,7 +423,7 @@ WORDS = Scope(
     [
         ("[lang or 'en', cec or 'on', volume or 70]", ["no", "off", "0"]),
         ("[lang or usual, volume or loud, lang or 'e' ~ 'n']", ["no", "0", "no"]),
-        ("[flag or 'true', flag or other, lang or 'yes']", ["true", "true", "yes"]),
+        ("[flag or 'true', flag or other, lang or 'yes']", ["false", "true", "no"]),
         ("[empty or 'en', 0 or 70, none or 'en', env.PREFLIGHT_UNSET or 1]", ["en", 70, "en", 1]),
         ("[empty or cec or 'on', cec or empty or 'on']", ["off", "off"]),
         ("[flag and 'a' or 'b', empty or flag and 'a' or 'b']", ["b", "b"]),
