@@ -54,6 +54,7 @@ class Reason(StrEnum):
     PLUGIN_INVALID_PARAMS = "plugin_invalid_params"
     PLUGIN_CONFIGURE = "plugin_configure"
     NOT_RESUMABLE = "not_resumable"
+    STALE_RETRY = "stale_retry"
     TAG_FILTERED = "tag-filtered"
     WHEN_FALSE = "when-condition-false"
     DEPENDENCY_FAILED = "dependency-failed"

@@ -39,6 +39,7 @@ _SENTENCES: dict[str, str] = {
     Reason.PLUGIN_INVALID_PARAMS: "the plugin does not accept these params",
     Reason.PLUGIN_CONFIGURE: "the plugin rejected its config",
     Reason.NOT_RESUMABLE: "a retry cannot safely continue",
+    Reason.STALE_RETRY: "a retry would undo a later apply",
     Reason.TAG_FILTERED: "the chosen tags leave it out",
     Reason.WHEN_FALSE: "its condition is false",
     Reason.DEPENDENCY_FAILED: "an earlier task did not succeed",

@@ -66,6 +66,7 @@ from preflight.status.targets import TargetStatus
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
 _REFUSALS: dict[str, str] = {
     Reason.NOT_RESUMABLE: "could not be retried: use apply",
+    Reason.STALE_RETRY: "was changed from another checkout: update this one",
     Reason.NOT_AS_REVIEWED: "was not as reviewed: check it again",
 }
 

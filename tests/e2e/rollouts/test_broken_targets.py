@@ -287,7 +287,9 @@ def test_a_retry_does_not_undo_a_later_apply_of_another_checkout(site, later, co
     with switched_off(site, "c"):
         site.apply(code=1)
     site.apply_elsewhere("-e", f"style={later}", "--run-id", "ci")
-    assert ("would undo what run ci has set" in site.run("retry", code=code)) == bool(code)
+    output = site.run("retry", code=code)
+    for text in ("would undo what run ci has set", "Next, after updating this checkout"):
+        assert (text in output) == bool(code)
     assert site.showing(later) == "abc"
 
 

@@ -47,10 +47,13 @@ from preflight.run.task.task_run import TaskRun, resolve_task
 
 async def obstacles_to_retry(plan: TargetPlan, context: TargetContext) -> list[Violation]:
     """Return why the target cannot go on, if there is a reason."""
-    cause = await _outdated_result(plan, context) or await _newer_change(plan, context)
-    if not cause:
+    if cause := await _newer_change(plan, context):
+        reason = Reason.STALE_RETRY
+    elif cause := await _outdated_result(plan, context):
+        reason = Reason.NOT_RESUMABLE
+    else:
         return []
-    first, reason = plan.tasks[0] if plan.tasks else plan.completed[0].spec, Reason.NOT_RESUMABLE
+    first = plan.tasks[0] if plan.tasks else plan.completed[0].spec
     return [Violation(task=first.key, module=first.module, reason=reason, message=cause)]
 
 

@@ -93,6 +93,7 @@ class Problems:
         self._last_begun: dict[str, str] = {}  # the task that failed or was interrupted, by target
         self.hides_output = False
         self.needs_apply = False  # a retry was refused
+        self.is_checkout_stale = False
 
     def all(self) -> list[Problem]:
         found = self._problems.values()
@@ -130,6 +131,7 @@ class Problems:
             case PlanRefused():
                 for each in event.violations:
                     self.needs_apply |= each.reason == Reason.NOT_RESUMABLE
+                    self.is_checkout_stale |= each.reason == Reason.STALE_RETRY
                     is_review = each.reason == Reason.NOT_AS_REVIEWED
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
                     self._add(kind, event, each.message, self._differences.user_task(each.task))
