@@ -375,6 +375,8 @@ def _with_contents(change: Change) -> Change:
 
 def _shared_name(one: str, other: str) -> str:
     """Leave out the words of a templated name that differ by target, unless all do."""
+    if one == other:
+        return one
     words = [a if a == b else "…" for a, b in zip_longest(one.split(" "), other.split(" "))]
     return one if set(words) == {"…"} else " ".join(words)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from contextlib import AbstractAsyncContextManager, nullcontext
-from typing import Protocol, runtime_checkable
+from typing import Protocol, cast, runtime_checkable
 
 from preflight.interfaces.target import Become
 
@@ -20,7 +20,9 @@ class ShareTarget(Protocol):
 
 def using_shares(target: object) -> AbstractAsyncContextManager[None]:
     """Return the block of :class:`ShareTarget`, which does nothing on other targets."""
-    return target.using_shares() if isinstance(target, ShareTarget) else nullcontext()
+    # Every task asks. Before Python 3.12, only a protocol's subclass test is cached.
+    has_shares = issubclass(type(target), ShareTarget)
+    return cast("ShareTarget", target).using_shares() if has_shares else nullcontext()
 
 
 def share_error(become: Become) -> str:

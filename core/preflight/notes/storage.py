@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
-from importlib.resources import files
 from typing import Literal, cast
 
 import msgspec
@@ -91,6 +90,8 @@ async def _exchange(target: Target, name: str, content: bytes) -> str:
                 script = f"{_FOLDER}f=$d/{name}\n{_WRITE if content else _READ}"
                 return (await target.exec(script, stdin=content, short=True)).text
             if target.info.runtime_kind == "windows-powershell":
+                from importlib.resources import files  # slow to import
+
                 text = (files("preflight.notes") / "note.ps1").read_text(encoding="ascii")
                 reply = await cast("ScriptTarget", target).call(
                     Script(name="note", text=text), {"name": name, "text": content.decode()}

@@ -248,7 +248,8 @@ class ChangeText:
         """Count deletions on all machines, so that none hides in a diff that is not shown."""
         counts: Counter[str] = Counter()
         for group in task.groups:
-            counts += Counter(dict.fromkeys(group.targets, group.deletions))
+            if group.deletions:
+                counts.update(dict.fromkeys(group.targets, group.deletions))
         if not counts or (
             len(task.groups) == 1 and _sign(task) == "-" and max(counts.values()) == 1
         ):

@@ -84,7 +84,8 @@ class Results:
 
     def outcomes(self) -> dict[str, list[str]]:
         """Return the finished targets by their outcome in words, the good outcomes first."""
-        changed = {name for task in self.differences.changed_tasks() for name in task.targets}
+        changes = (group for group in self.differences.groups() if group.is_change)
+        changed = {name for group in changes for name in group.targets}
         order = ["would change", "changed", "succeeded", "healthy", UP_TO_DATE, *_FAILURES.values()]
         found: dict[str, list[str]] = {word: [] for word in order}
         for target in sorted(self.statuses):
