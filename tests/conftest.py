@@ -13,6 +13,7 @@ from hypothesis.strategies import text
 
 from tests.support.isolation import isolate
 from tests.support.labs import RUN_SLOW
+from tests.support.sampling import mark_unsampled_as_slow
 
 # The same examples each time, however busy the machine is.
 settings.register_profile(
@@ -40,6 +41,7 @@ def pytest_addoption(parser) -> None:
 
 def pytest_collection_modifyitems(config, items) -> None:
     if not config.getoption("--run-slow"):
+        mark_unsampled_as_slow(items)
         slow = [item for item in items if item.get_closest_marker("slow")]
         config.hook.pytest_deselected(items=slow)
         items[:] = [item for item in items if not item.get_closest_marker("slow")]
@@ -86,6 +88,7 @@ def pytest_collection_finish() -> None:
     gc.enable()
     gc.collect()
     gc.freeze()
+    gc.set_threshold(10_000)  # as in a run of the command
 
 
 @pytest.fixture(autouse=True)

@@ -19,6 +19,10 @@ def is_condition(node):
     return False
 
 
+def has_starred_argument(node):
+    return isinstance(node, ast.Call) and any(isinstance(arg, ast.Starred) for arg in node.args)
+
+
 def advice(node, records):
     """Return the plain form of a node, if it is a compressed idiom."""
     match node:
@@ -32,8 +36,8 @@ def advice(node, records):
                 return "put the if around the loop"
         case ast.IfExp(body=ast.IfExp()) | ast.IfExp(orelse=ast.IfExp()):
             return "use if and elif instead of a nested conditional expression"
-        case ast.Call(func=ast.Name(id=name), args=args) if name in records:
-            if any(isinstance(arg, ast.Starred) for arg in args):
+        case ast.Call(func=ast.Name(id=name)) if name in records:
+            if has_starred_argument(node):
                 return f"name the fields of {name} instead of unpacking them"
     return None
 
@@ -47,8 +51,8 @@ def test_source_has_no_compressed_idiom():
             if isinstance(node, ast.ClassDef):
                 if any(ast.unparse(base) in RECORD_BASES for base in node.bases):
                     records.add(node.name)
-            elif isinstance(node, ast.expr | ast.For | ast.comprehension):
-                candidates.append((file, node))
+            elif advice(node, records) or has_starred_argument(node):
+                candidates.append((file, node))  # a later file may define the record
     problems = []
     for file, node in candidates:
         if text := advice(node, records):

@@ -8,6 +8,7 @@ import pytest
 
 from tests.support.labs import RUN_SLOW
 from tests.support.preloaded import ROOT
+from tests.support.sampling import SAMPLED_FILES, STRIDE
 
 SAMPLE = """
 import pytest
@@ -32,6 +33,22 @@ def test_named_file_runs_its_slow_tests_and_labs(tmp_path, args, summary):
     (tmp_path / "test_sample.py").write_text(SAMPLE)
     (tmp_path / "sample").mkdir()
     (tmp_path / "sample" / ".ready").touch()
+    assert_summary(tmp_path, args, summary)
+
+
+def test_only_the_quick_tests_are_sampled(tmp_path):
+    file = tmp_path / min(SAMPLED_FILES)
+    file.parent.mkdir(parents=True)
+    file.write_text("".join(f"def test_{number}(): pass\n" for number in range(STRIDE + 1)))
+    assert_summary(tmp_path, ["."], f"2 passed, {STRIDE - 1} deselected")
+    assert_summary(tmp_path, [".", "--run-slow"], f"{STRIDE + 1} passed")
+
+
+def test_sampled_files_exist():
+    assert [file for file in SAMPLED_FILES if not (ROOT / file).exists()] == []
+
+
+def assert_summary(tmp_path, args, summary):
     env = {name: text for name, text in os.environ.items() if name != RUN_SLOW}
     env |= {"PYTHONPATH": str(ROOT), "PREFLIGHT_LABS": str(tmp_path)}
     env["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
