@@ -100,7 +100,11 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
         # Windows reports no change time, so only reading a file proves that it is as reviewed.
         DIGESTS.reread = checksum or (self.review is not None and sys.platform == "win32")
         return RunContext(
-            transfers=Transfers(self.settings.bandwidth_limit, checksum=checksum),
+            transfers=Transfers(
+                self.settings.bandwidth_limit,
+                checksum=checksum,
+                makes_executable=self.review is None or self.review.oldest_format.new_programs,
+            ),
             make_target=make_target,
             open_modules=open_modules,
             connection_scope=connection_scope,

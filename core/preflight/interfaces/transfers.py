@@ -66,9 +66,13 @@ class Transfers:
     """The transfer settings of a run, shared by all targets of a process.
 
     ``bytes_per_s`` is 0 for no limit. With ``checksum``, no digest of an earlier run is trusted.
+    ``makes_executable`` is off under a review that is too old to have shown that change.
     """
 
-    def __init__(self, bytes_per_s: float = 0, *, checksum: bool = False) -> None:
+    def __init__(
+        self, bytes_per_s: float = 0, *, checksum: bool = False, makes_executable: bool = True
+    ) -> None:
+        self.makes_executable = makes_executable
         self.checksum = checksum
         self._bytes_per_s = bytes_per_s
         self._busy_until = 0.0

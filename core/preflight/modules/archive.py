@@ -27,7 +27,7 @@ point outside `dest`. On Windows, exclude all symbolic links.
 - The task fails if `strip_components` gives two files the same name, or if nothing is left to
   unpack.
 - New entries get their mode from the archive, but only their owner may write to them. The setuid
-  and setgid bits are dropped. Existing files keep their [permissions](sync.md#permissions).
+  and setgid bits are dropped. Existing files follow [`sync`](sync.md#permissions).
 - Hard links become copies. Owners and modification times are not copied.
 - Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
 

@@ -18,6 +18,9 @@ Each file gets the [permissions](file.md#permissions) that `file` would give it.
 files are private, there is no warning. A new file inherits its folder's default ACL and setgid
 group.
 
+Without `mode`, a file becomes executable once its source is, unless another task names it or the
+source's disk makes everything executable.
+
 A replaced file keeps its [ACL](../posix-targets.md#writing-files), unless you set `mode`.
 
 If other accounts cannot read a file, the diff hides its checksum, because a checksum can give away

@@ -44,6 +44,7 @@ class Format(NamedTuple):
     indirect_names: bool  # computed names of secrets, paths behind links, and pruned folders
     removed_contents: bool  # each file in a folder that is removed whole
     excluded_sources: bool  # the files of a source folder that the task leaves out
+    new_programs: bool  # the existing files of a folder that become executable
 
     @classmethod
     def of(cls, version: int) -> Format:
@@ -55,6 +56,7 @@ class Format(NamedTuple):
             indirect_names=version >= 6,
             removed_contents=version in (5, 6),
             excluded_sources=version <= 6,
+            new_programs=version >= 7,
         )
 
     def warnings(self) -> list[str]:

@@ -30,13 +30,13 @@ from preflight.modules.support.transfer.links import fill_links
 from preflight.modules.support.transfer.other_tasks import managed_by_others, shared_folder_warnings
 from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
+from preflight.modules.support.transfer.programs import may_become_executable, not_executable
 from preflight.modules.support.transfer.room import expect_room, find_moved, is_short
 from preflight.modules.support.transfer.staging import folders_of
 from preflight.modules.support.transfer.tree import Tree, kept_names, parent_of
 from preflight.system.listing import first_few
 
 _NAMED_FILES = 3
-_WINDOWS_PROGRAMS = (".exe", ".com", ".bat", ".cmd")  # executable by name on a Windows controller
 
 
 class BuildState(NamedTuple):
@@ -57,6 +57,7 @@ class Comparison(NamedTuple):
     build: BuildState | None
     moved: dict[str, str]  # see find_moved; filled in only if space is short
     old_digests: set[str]  # of the files in dest, as far as they are known
+    not_executable: list[str]  # the programs that the plan has to leave so
 
     @property
     def installed(self) -> Manifest | None:
@@ -147,18 +148,22 @@ async def inspect_folder(
             goal.path, dest.root
         ):
             ctx.warn(warning)
-    if names := _not_executable(found):
-        ctx.warn(
-            f"executable in the source, but not in {goal.path}, where files keep their mode: "
-            f"{first_few(names, _NAMED_FILES)}; run chmod +x there, or chmod -x in the source"
-        )
+    if found.not_executable:
+        ctx.warn(not_executable_warning(goal.path, found.not_executable))
     if names := _exposed(found):
         ctx.warn(
             f"private in the source, but every account can read the copy in {goal.path}: "
-            f"{first_few(names, _NAMED_FILES)}; exclude them and use 'file' with mode: \"0600\", "
-            "or run chmod o+rX in the source if that is intended"
+            f"{first_few(names, _NAMED_FILES)}; exclude them and use 'file' with mode: \"0600\" "
+            "and their reader as owner, or run chmod o+rX in the source if that is intended"
         )
     return found
+
+
+def not_executable_warning(path: str, names: list[str]) -> str:
+    return (
+        f"executable in the source, but this task cannot make it so in {path}: "
+        f"{first_few(names, _NAMED_FILES)}; run chmod +x there, or chmod -x in the source"
+    )
 
 
 def _exposed(found: Comparison) -> list[str]:
@@ -176,23 +181,6 @@ def _exposed(found: Comparison) -> list[str]:
     if not has_public_file:
         return []  # that is only a umask
     return [name for name in copies if name in private]
-
-
-def _not_executable(found: Comparison) -> list[str]:
-    """Return the source's programs that the target has, but cannot run."""
-    dest, plan = found.dest, found.plan
-    if found.permissions.mode is not None or dest.naming in ("fat", "windows"):
-        return []
-    if len(plan.executables) == len(plan.matching_files) + len(plan.steps.moves):
-        return []  # on FAT, and on a Windows drive in WSL, every file is executable
-    return [
-        name
-        for name in plan.executables
-        if (old := dest.entries.get(name))
-        and old.kind == "file"
-        and not old.mode & stat.S_IXUSR
-        and not name.lower().endswith(_WINDOWS_PROGRAMS)
-    ]
 
 
 def _is_closed_to(uid: str, dest: Tree) -> bool:
@@ -215,9 +203,18 @@ async def _find_installed(
 
 
 async def compare(
-    goal: Goal, dest: Tree, permissions: Permissions, installed: Manifest | None, ctx: TaskContext
+    goal: Goal,
+    dest: Tree,
+    permissions: Permissions,
+    installed: Manifest | None,
+    ctx: TaskContext,
+    *,
+    verifies: bool = False,
 ) -> Comparison:
-    """Plan the update. ``installed`` is the manifest of the folder if the goal is a build."""
+    """Plan the update. ``installed`` is the manifest of the folder if the goal is a build.
+
+    A comparison that ``verifies`` an update makes nothing executable, which a disk may refuse.
+    """
     all_items = goal.select(dest)
     items = _without_kept(all_items, goal, dest)
     owned = installed.found_in(dest) if installed else {}
@@ -242,6 +239,10 @@ async def compare(
         )
     for name, item in items.items():
         plan.add(name, *item)
+    programs = not_executable(items, dest) if permissions.mode is None else []
+    fixed = set[str]() if verifies else await may_become_executable(programs, goal, dest, ctx)
+    for name in sorted(fixed):
+        plan.make_executable(name)
     if installed and installed.is_empty:
         for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
             plan.correct_access(name, dest.entries[name])
@@ -252,7 +253,8 @@ async def compare(
     moved = await find_moved(dest, plan, ctx) if is_short(dest, plan) else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes
         plan.rename_in_place(moved)
-    return Comparison(goal, dest, permissions, plan, build, moved, old_digests)
+    left = [name for name in programs if name not in fixed]
+    return Comparison(goal, dest, permissions, plan, build, moved, old_digests, left)
 
 
 def _taken_over(dropped: set[str], goal: Goal, ctx: TaskContext) -> set[str]:

@@ -20,7 +20,12 @@ from preflight.modules.support.apps.manifest import write_entries, write_manifes
 from preflight.modules.support.apps.saved import Saving, plan_saving
 from preflight.modules.support.apps.stamps import write_stamps
 from preflight.modules.support.apps.warnings import saving_warning
-from preflight.modules.support.folder_comparison import Comparison, compare, scan_dest
+from preflight.modules.support.folder_comparison import (
+    Comparison,
+    compare,
+    not_executable_warning,
+    scan_dest,
+)
 from preflight.modules.support.transfer.links import create_links
 from preflight.modules.support.transfer.plan import SyncPlan
 from preflight.modules.support.transfer.reconnecting import reconnecting
@@ -132,7 +137,9 @@ def _carry_over_digests(before: Comparison, staged: Tree, dest: Tree) -> None:
 async def _record(before: Comparison, dest: Tree, ctx: TaskContext) -> Comparison:
     """Note on the target which files an app has received, and return the new comparison."""
     goal, wanted = before.goal, before.build.wanted if before.build else None
-    after = await compare(goal, dest, before.permissions, wanted, ctx)
+    after = await compare(goal, dest, before.permissions, wanted, ctx, verifies=True)
+    if refused := sorted(set(after.not_executable) - set(before.not_executable)):
+        ctx.warn(not_executable_warning(goal.path, refused))
     if goal.app and wanted:
         await write_manifest(dest, goal.app, wanted, ctx)
     elif goal.app and before.plan.changes_content:

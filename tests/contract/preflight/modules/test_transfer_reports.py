@@ -11,6 +11,7 @@ import pytest
 from preflight.errors import ModuleError, TargetUnreachable
 from preflight.events import TargetOpCancelled, TransferProgress
 from preflight.interfaces import transfers
+from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.target import UNCONFIRMED, KillReport
 from preflight.modules.support.transfer import listed_files, staging
 from preflight.modules.support.transfer.posix import PosixFolders
@@ -236,25 +237,71 @@ async def test_warns_of_a_discarded_upload(bench, task):
     assert "removed 2.1 MB of an unfinished upload" in bench.lines.pop()[1]
 
 
-async def test_warns_of_a_program_that_the_target_cannot_run(bench, task):
-    write_tree(bench.folder, {"src/run": b"1", "dest/run": b"1"})
+@pytest.fixture
+def program(bench, task):
+    """A file on the target whose source has become executable."""
+    write_tree(bench.folder, {"src/run": b"1", "dest/run": b"1", "dest/new.mp4": FILM})
     (bench.folder / "src/run").chmod(0o755)
-    await bench.check("sync", **task)
-    assert "keep their mode: run; run chmod +x" in bench.lines.pop()[1]
-    await bench.check("sync", **task, mode="0644")
-    (bench.folder / "src/new.mp4").chmod(0o755)  # like every file on FAT
-    await bench.check("sync", **task)
+    (bench.folder / "dest/run").chmod(0o640)
+    return bench.folder / "dest/run"
+
+
+@pytest.mark.parametrize("case", ["same", "edited", "only scripts"])
+@pytest.mark.parametrize("module", ["sync", "archive"])
+async def test_file_becomes_executable_with_its_source(bench, task, program, module, case):
+    if case == "edited":
+        program.write_text("2")
+    elif case == "only scripts":
+        task["exclude"] = ["*.mp4"]
+    if module == "archive":
+        task["src"] = shutil.make_archive(bench.folder / "app", "tar", bench.folder / "src")
+    inode = program.stat().st_ino
+    change = (await bench.converge(module, **task)).changes[-1]
+    assert (change.path, change.before, change.after) == (f"{program} (mode)", "0640", "0750")
+    assert program.stat().st_mode & 0o777 == 0o750
+    assert (program.stat().st_ino == inode) == (case != "edited")
     assert not bench.lines
 
 
-async def test_archive_warns_of_such_a_program_too(bench, task):
-    write_tree(bench.folder, {"src/run": b"1", "dest/run": b"1", "src/.env": b"2"})
-    (bench.folder / "src/run").chmod(0o755)
-    (bench.folder / "src/.env").chmod(0o600)  # which stays private
-    packed = shutil.make_archive(bench.folder / "app", "tar", bench.folder / "src")
-    await bench.check("archive", src=packed, dest=task["dest"])
-    ((_, warning),) = bench.lines
-    assert "keep their mode: run; run chmod +x" in warning
+async def test_mode_stays_if_the_source_does_not_decide_it(bench, task, program):
+    alone = {"exclude": ["*.mp4"]}
+    for params in ({"mode": "0640", **alone}, {"keep": ["run"]}):
+        assert not (await bench.check("sync", **task, **params)).needs_change
+    for mode, params in ((0o755, {}), (0o777, alone)):  # as on FAT, and in WSL
+        for path in (bench.folder / "src").iterdir():
+            path.chmod(mode)
+        assert not (await bench.check("sync", **task, **params)).needs_change
+    assert not bench.lines
+
+
+@pytest.mark.parametrize("obstacle", ["other task", "old review", "setuid", "disk"])
+async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obstacle, monkeypatch):
+    if obstacle == "other task":
+        bench.change_context(planned_effects=lambda: [Effects(on_path("writes", str(program)))])
+    elif obstacle == "old review":
+        bench.change_context(transfers=transfers.Transfers(makes_executable=False))
+    elif obstacle == "setuid":
+        program.chmod(0o4640)
+    else:
+        monkeypatch.setattr("preflight.modules.support.transfer.posix._chmod", lambda _: "true")
+    await bench.apply("sync", **task)
+    assert program.stat().st_mode & 0o777 == 0o640
+    assert ": run; run chmod +x" in bench.lines.pop()[1]
+
+
+async def test_private_file_stays_so_in_an_archive_or_as_advised(bench, task):
+    secret = write_tree(bench.folder / "src", {".env": b"1"}) / ".env"
+    secret.chmod(0o600)
+    await bench.apply("sync", **task)
+    bench.lines.clear()
+    file = {"src": str(secret), "dest": f"{task['dest']}/.env", "owner": os.getuid()}
+    await bench.converge("file", **file, mode="0600")
+    await bench.apply("sync", **task, exclude=[".env"])
+    packed = shutil.make_archive(bench.folder / "app", "tar", secret.parent)
+    await bench.converge("archive", src=packed, dest=str(bench.folder / "unpacked"))
+    for folder in ("dest", "unpacked"):
+        assert (bench.folder / folder / ".env").stat().st_mode & 0o777 == 0o600
+    assert not bench.lines
 
 
 async def test_warns_of_private_files_that_become_readable(bench, task):

@@ -1,4 +1,4 @@
-"""What the playbook's other tasks put into a folder that ``delete`` mirrors.
+"""What the playbook's other tasks put into the folder of a ``sync`` or ``archive``.
 
 Commands do not count: sparing the path in ``creates`` would stop them from running again.
 """
@@ -35,6 +35,12 @@ def managed_by_others(goal: Goal, items: Items, dest: Tree, ctx: TaskContext) ->
         for name in extra
         if (path := _resource(goal, name)) in written or filled.intersection(containers(path))
     }
+
+
+def named_by_others(goal: Goal, names: Sequence[str], ctx: TaskContext) -> set[str]:
+    """Return the files that another task changes, and whose mode it may therefore set."""
+    named = {change.resource for change in _changes_in(goal, ctx)}
+    return {name for name in names if _resource(goal, name) in named}
 
 
 def shared_folder_warnings(goal: Goal, removals: Sequence[str], ctx: TaskContext) -> list[str]:

@@ -45,7 +45,6 @@ class SyncPlan:
         self.links: dict[str, str] = {}
         self.stamps: dict[str, str] = {}  # see CheckResult
         self.matching_files: list[str] = []  # those that already have the source's content
-        self.executables: list[str] = []  # in the source
         self._path = path
         self._dest = dest
         self._permissions = permissions
@@ -91,8 +90,6 @@ class SyncPlan:
             self._add_link(name, entry.link)
             return
         self._desired.add(name)
-        if entry.kind == "file" and entry.mode & stat.S_IXUSR:
-            self.executables.append(name)
         if parent_of(name) in self._private:
             self._private.add(name)
         old = self._dest.entries.get(name)
@@ -115,6 +112,14 @@ class SyncPlan:
             access = self.steps.access[name] = self._new_access(name, entry, old, new_mode)
             if is_private_mode(access.mode):
                 self._private.add(name)
+
+    def make_executable(self, name: str) -> None:
+        """Let those who can read an existing file run it. Call after :meth:`add`."""
+        old = self._dest.entries[name].mode
+        mode = old | stat.S_IXUSR | (old & 0o044) >> 2
+        self._changes += changed(f"{self._display(name)} (mode)", f"{old:04o}", f"{mode:04o}")
+        access = self.steps.access.get(name, Access())
+        self.steps.access[name] = access._replace(mode=mode, is_mode_optional=True)
 
     def _staged_name(self, name: str, sha256: str) -> str:
         """Name a file after its content alone, so that its upload resumes after a rename.

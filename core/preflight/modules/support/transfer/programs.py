@@ -1,0 +1,55 @@
+"""Find the files that are executable in the source, but not yet on the target."""
+
+from __future__ import annotations
+
+import stat
+
+from preflight.interfaces.module import TaskContext
+from preflight.modules.support.transfer.delta.bases import extension
+from preflight.modules.support.transfer.goal import Goal, Items
+from preflight.modules.support.transfer.other_tasks import named_by_others
+from preflight.modules.support.transfer.tree import Tree
+
+_SCRIPTS = ("", ".sh", ".py")
+_WINDOWS_PROGRAMS = (".exe", ".com", ".bat", ".cmd")  # executable by name on a Windows controller
+
+
+def not_executable(items: Items, dest: Tree) -> list[str]:
+    """Return the source's programs that the target has, but cannot run."""
+    if dest.naming in ("fat", "windows"):
+        return []
+    names = [
+        name
+        for name, (entry, _, _) in items.items()
+        if entry.mode & stat.S_IXUSR
+        and (old := dest.entries.get(name))
+        and old.kind == entry.kind == "file"
+        and not old.mode & stat.S_IXUSR
+        and extension(name) not in _WINDOWS_PROGRAMS
+    ]
+    return names if names and _has_real_modes(items) else []
+
+
+async def may_become_executable(
+    names: list[str], goal: Goal, dest: Tree, ctx: TaskContext
+) -> set[str]:
+    """Leave out the files where that would fail, undo another task, or activate setuid."""
+    if not (names and dest.writable and ctx.transfers.makes_executable):
+        return set()
+    uid = str(ctx.target.account.uid)
+    if ctx.become:
+        uid = "0" if ctx.become.user == "root" else (await ctx.exec("id -u")).text.strip()
+    return {
+        name
+        for name in set(names) - named_by_others(goal, names, ctx)
+        if uid in ("0", dest.entries[name].uid)
+        and not dest.entries[name].mode & (stat.S_ISUID | stat.S_ISGID)
+    }
+
+
+def _has_real_modes(items: Items) -> bool:
+    """On FAT, and on a Windows drive in WSL, every file is executable. So is a set of scripts."""
+    modes = {name: item.entry.mode for name, item in items.items() if item.entry.kind == "file"}
+    if not all(mode & stat.S_IXUSR for mode in modes.values()):
+        return True
+    return all(extension(name) in _SCRIPTS and not modes[name] & stat.S_IWOTH for name in modes)
