@@ -8,6 +8,7 @@ import pytest
 from hypothesis import HealthCheck, example, given, settings
 
 from preflight.errors import PreflightError
+from preflight.interfaces.transfers import Transfers
 from preflight.modules.support.transfer.delta.patcher import Step
 from preflight.modules.windows import patcher
 from preflight.modules.windows.patcher import WindowsPatcher
@@ -79,5 +80,7 @@ async def test_update_succeeds_without_old_files_or_store(bench, machine, tmp_pa
         if obstacle == "lock":
             for file in (pack, film):
                 fcntl.flock(file, fcntl.LOCK_EX)  # how .NET denies sharing on Linux
+        bench.change_context(transfers=Transfers(estimates=True))
+        assert (await bench.check("sync", src="new", dest=r"C:\Show")).to_save_bytes > 0
         await bench.apply("sync", src="new", dest=r"C:\Show")
     assert read_tree(dest) == old | new

@@ -98,11 +98,17 @@ class Engine:
     request names the run, it gets an unused id that starts with ``id_prefix``.
 
     A program that does nothing but this run passes ``owns_process``. A large run then gets workers
-    without the setting ``processes``, and they may be forks of this process.
+    without the setting ``processes``, and they may be forks of this process. A check whose report
+    nobody reads is cheaper without ``estimates_uploads``.
     """
 
     def __init__(
-        self, prepared: Prepared, *, id_prefix: str = "", owns_process: bool = False
+        self,
+        prepared: Prepared,
+        *,
+        id_prefix: str = "",
+        owns_process: bool = False,
+        estimates_uploads: bool = True,
     ) -> None:
         request, vault, project = prepared.request, prepared.vault, prepared.project.folder
         if request.trace_wire is not None and request.cluster:
@@ -110,6 +116,7 @@ class Engine:
         self._prepared = prepared
         self._request = request
         self._owns_process = owns_process
+        self._estimates_uploads = estimates_uploads
         self.bus = Bus()
         self.control = RunControl(self.bus)
         if debug_log.is_enabled():
@@ -355,6 +362,7 @@ class Engine:
             digests=digests,
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
+            estimates_uploads=request.dry_run and self._estimates_uploads,
         )
 
     async def _open_record(self) -> None:

@@ -71,6 +71,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     bases: BasisDigests | None = None
     tracked_tasks: frozenset[str] = frozenset()
     notes: NoteSettings | None = None
+    estimates_uploads: bool = False
 
     def create_context(
         self,
@@ -103,6 +104,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             transfers=Transfers(
                 self.settings.bandwidth_limit,
                 checksum=checksum,
+                estimates=self.estimates_uploads,
                 makes_executable=self.review is None or self.review.oldest_format.new_programs,
             ),
             make_target=make_target,

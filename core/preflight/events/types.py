@@ -220,7 +220,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     ``sources_changed`` means that a source changed while the task ran, so that the task may have
     used other content than ``basis`` and ``given`` describe. ``to_send_bytes`` is the most file
     content that its check expected to upload, and ``sent_bytes`` is what it uploaded.
-    ``to_update_bytes`` is the share of ``to_send_bytes`` in files that replace an old version.
+    Of ``to_send_bytes``, reuse and compression are expected to save ``to_save_bytes``, and old
+    versions may reduce another ``to_update_bytes`` by an unknown amount.
     """
 
     status: Status
@@ -246,6 +247,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     sources_changed: bool = False
     to_send_bytes: int = 0
     to_update_bytes: int = 0
+    to_save_bytes: int = 0
     sent_bytes: int = 0
 
 

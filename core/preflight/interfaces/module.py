@@ -109,7 +109,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     needs_restart: bool | None = None
     cannot_tell: bool = False
     to_send_bytes: int = 0  # the most file content that the apply uploads; no review binds it
-    to_update_bytes: int = 0  # the share of that in files that replace an old version
+    to_update_bytes: int = 0  # the share of that which old versions may reduce by an unknown amount
+    to_save_bytes: int = 0  # the share that reuse and compression are expected to save
 
 
 class VerificationError(ModuleError):

@@ -62,18 +62,32 @@ class StagingTarget(Protocol):
         ...
 
 
+class Savings(NamedTuple):
+    """What reuse and compression take off an upload, and how much of the rest may shrink too."""
+
+    saved_bytes: int
+    uncertain_bytes: int
+
+
 class Transfers:
     """The transfer settings of a run, shared by all targets of a process.
 
     ``bytes_per_s`` is 0 for no limit. With ``checksum``, no digest of an earlier run is trusted.
     ``makes_executable`` is off under a review that is too old to have shown that change.
+    ``estimates`` is on in a check that an operator reads, which then works out :class:`Savings`.
     """
 
     def __init__(
-        self, bytes_per_s: float = 0, *, checksum: bool = False, makes_executable: bool = True
+        self,
+        bytes_per_s: float = 0,
+        *,
+        checksum: bool = False,
+        makes_executable: bool = True,
+        estimates: bool = False,
     ) -> None:
         self.makes_executable = makes_executable
         self.checksum = checksum
+        self.estimates = estimates
         self._bytes_per_s = bytes_per_s
         self._busy_until = 0.0
 

@@ -75,6 +75,7 @@ from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
+from preflight.interfaces.transfers import Part, Savings
 from preflight.modules.support.apps.launcher import AppName
 from preflight.modules.support.archives.reading import (
     Index,
@@ -297,6 +298,14 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             )
         return warnings
 
+    async def savings(
+        self, _params: ArchiveParams, state: ArchiveState | None, ctx: TaskContext
+    ) -> Savings | None:
+        if state is None or not state.folder.is_worth_estimating:
+            return None
+        async with _unpacked(state, ctx) as files:
+            return await state.folder.savings(files, ctx)
+
     def redact(
         self,
         _params: ArchiveParams,
@@ -328,7 +337,9 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
         files = state.folder.plan.files
         if not files or await self._stage_on_target(state, folder, ctx):
             return await Staging(params.dest, folder, files, ctx).fill()
-        return await _stage_from_controller(state, folder, ctx)
+        async with _unpacked(state, ctx) as unpacked:
+            old = state.folder.old_files
+            return await Staging(state.folder.dest.root, folder, unpacked, ctx, old=old).fill()
 
     async def extract(self, state: ArchiveState, staging: str, ctx: TaskContext) -> None:
         """Write the plan's files to ``staging`` with the target's own tools."""
@@ -409,19 +420,19 @@ async def _read(
     return index
 
 
-async def _stage_from_controller(state: ArchiveState, staging: str, ctx: TaskContext) -> Tree:
+@asynccontextmanager
+async def _unpacked(state: ArchiveState, ctx: TaskContext) -> AsyncGenerator[dict[Part, str]]:
+    """Yield the plan's files, with sources on the controller."""
     async with _open_scratch(state.archive) as scratch:
         async with scratch.lock:
             unpacked = {path.name for path in scratch.path.iterdir()}
             needed = state.folder.plan.files.items()
             if sizes := {sha256: part.size for part, sha256 in needed if sha256 not in unpacked}:
                 await _read(state.archive, scratch, Unpack(scratch.path, sizes), ctx)
-        files = {
+        yield {
             part._replace(source=str(scratch.path / sha256)): sha256
             for part, sha256 in state.folder.plan.files.items()
         }
-        old = state.folder.old_files
-        return await Staging(state.folder.dest.root, staging, files, ctx, old=old).fill()
 
 
 def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:

@@ -50,6 +50,7 @@ from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import Args, FileContent, FileForecast, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
+from preflight.interfaces.transfers import Savings
 from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
@@ -106,7 +107,12 @@ from preflight.modules.support.target_files import (
 from preflight.modules.support.transfer.delta.bases import is_worth_patching
 from preflight.modules.support.transfer.digests import known_digest, remember_digest
 from preflight.modules.support.transfer.reconnecting import reconnecting
-from preflight.modules.support.transfer.staging import disk_bytes, expect_space, with_sent
+from preflight.modules.support.transfer.staging import (
+    disk_bytes,
+    estimate_file,
+    expect_space,
+    with_sent,
+)
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.support.validator import check_validator, expect_valid
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
@@ -256,6 +262,14 @@ class FileModule(StateModule[DesiredFile, PathState]):
             to_send_bytes=size,
             to_update_bytes=0 if missing else size,
         )
+
+    async def savings(
+        self, file: DesiredFile, state: PathState, ctx: TaskContext
+    ) -> Savings | None:
+        content = file.content
+        if not (content and content.is_staged) or file.params.validate:  # which gets a whole copy
+            return None
+        return await estimate_file(str(content.path), content.size, content.sha256, state, ctx)
 
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext

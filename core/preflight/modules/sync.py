@@ -46,6 +46,7 @@ from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
+from preflight.interfaces.transfers import Savings
 from preflight.modules.support.apps.launcher import AppName
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
@@ -180,6 +181,12 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         # Reusing the plan also means that nothing is deleted that the check did not list.
         message = f"{params.dest} would be synced: {state.folder.plan.summary()}"
         return state.folder.diff(message, reusable=True, uploads=params.src is not None)
+
+    async def savings(
+        self, _params: SyncParams, state: SyncState, ctx: TaskContext
+    ) -> Savings | None:
+        folder = state.folder
+        return await folder.savings(folder.plan.files, ctx) if folder.is_worth_estimating else None
 
     def redact(
         self, _params: SyncParams, state: SyncState, _changes: list[Change], ctx: TaskContext

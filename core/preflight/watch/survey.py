@@ -230,7 +230,7 @@ class Survey:
     async def _check_playbook(self, name: str, prepared: Prepared) -> None:
         if problems := blocking_errors(prepared):
             raise ConfigError(problems)
-        engine = Engine(prepared, id_prefix="watch-")
+        engine = Engine(prepared, id_prefix="watch-", estimates_uploads=False)
         mark_as_pass(engine.folder)
         self.run_ids.append(engine.run_id)
         check = _PlaybookCheck(

@@ -12,6 +12,7 @@ from unittest import mock
 
 import pytest
 
+from preflight.modules.support.transfer.delta.sender import Sender
 from preflight.run.task import check_batching
 from preflight.targets.pace import Pace
 from preflight.targets.posix import lease
@@ -21,6 +22,7 @@ from preflight.targets.ssh.shell import RemoteShell
 from tests.support.bench_peers import mixed_tasks
 from tests.support.bench_run import Usage
 from tests.support.builtin_run import run_tasks
+from tests.support.command import preflight
 from tests.support.reviews import ReviewedSite
 from tests.support.ssh_fixtures import host_of, ssh_over, ssh_target
 from tests.support.sshd import accounts_skip_reason, sshd
@@ -79,6 +81,29 @@ async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     check, checking = await measure(dry_run=True)
     _, reviewed = await measure(review=check.approve())
     assert reviewed <= checking + plain
+
+
+@pytest.mark.slow
+async def test_only_an_operators_check_estimates(servers, folder, tmp_path, monkeypatch):
+    estimate = mock.create_autospec(Sender.estimate, side_effect=Sender.estimate)
+    monkeypatch.setattr(Sender, "estimate", estimate)
+    site, host = ReviewedSite(tmp_path), host_of(servers.get())
+    fields = "name", "address", "port", "username", "private_key", "known_hosts_file", "ssh_config"
+    hosts = [{name: getattr(host, name) for name in fields}]
+    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    (tmp_path / "a.pak").write_bytes(bytes(2_000_000))
+    (folder / "a.pak").write_bytes(bytes(1_900_000))
+    site.playbook({"pak": {"file": {"src": "a.pak", "dest": f"{folder}/a.pak"}}})
+    check = await site.run(dry_run=True, settings={"processes": 1})
+    assert estimate.call_count == 1
+    await asyncio.to_thread(preflight, tmp_path, "watch", "site.yml")
+    (record,) = tmp_path.glob(".preflight/runs/watch-*/events.ndjson")
+    (task,) = (
+        e for e in map(json.loads, record.read_text().splitlines()) if e.get("to_send_bytes")
+    )
+    assert not task.get("to_save_bytes")
+    assert (await site.run(review=check.approve())).code == 0
+    assert estimate.call_count == 1
 
 
 @pytest.mark.parametrize("size", [100_000, 2_000_000])

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import secrets
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Generic, TypeVar, cast
 
 import msgspec
@@ -22,6 +24,7 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
+from preflight.interfaces.transfers import Savings
 from preflight.modules.support.script_output import expect
 from preflight.redaction import redact_old_text
 
@@ -30,6 +33,7 @@ S = TypeVar("S")
 
 REBOOT_NOTE = "a restart is required to complete the change"
 _MAX_INLINE_CHARS = 80
+_ESTIMATE_S = 60.0
 
 
 class Diff(msgspec.Struct, frozen=True, kw_only=True):
@@ -131,6 +135,10 @@ class StateModule(ABC, Generic[P, S]):
         """Return the content that the task leaves in its file, if it has one and that is known."""
         return None
 
+    async def savings(self, _params: P, _state: S, _ctx: TaskContext, /) -> Savings | None:
+        """Estimate how much of the diff's upload need not be sent. Writes nothing on the target."""
+        return None
+
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Inspect the target and report the difference."""
         params = await self.load(args, ctx)
@@ -142,7 +150,18 @@ class StateModule(ABC, Generic[P, S]):
             raise
         for warning in self.warnings(params, state, diff, ctx):
             ctx.warn(warning)
-        return self.check_result(params, state, diff, ctx)
+        check = self.check_result(params, state, diff, ctx)
+        if check.to_send_bytes and ctx.transfers.estimates:
+            with suppress(TimeoutError, ModuleError):  # the upper bound remains
+                async with asyncio.timeout(min(_ESTIMATE_S, ctx.seconds_left() / 2)):
+                    found = await self.savings(params, state, ctx)
+                if found:
+                    return msgspec.structs.replace(
+                        check,
+                        to_save_bytes=found.saved_bytes,
+                        to_update_bytes=found.uncertain_bytes,
+                    )
+        return check
 
     def check_result(self, params: P, state: S, diff: Diff, ctx: TaskContext) -> CheckResult:
         verdict = "would be changed" if diff.changes else "is up to date"

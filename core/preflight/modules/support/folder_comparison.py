@@ -13,6 +13,7 @@ from preflight.errors import TargetError
 from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
+from preflight.interfaces.transfers import Part, Savings
 from preflight.modules.support.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.support.apps.saved import plan_saving
 from preflight.modules.support.apps.stamps import stamped_files
@@ -21,7 +22,12 @@ from preflight.modules.support.base import Diff
 from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.support.inspection import link_warnings
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.transfer.delta.bases import OldFiles
+from preflight.modules.support.transfer.delta.bases import (
+    WORTHWHILE_BYTES,
+    OldFiles,
+    new_files,
+    old_versions,
+)
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Commit
 from preflight.modules.support.transfer.goal import Goal, Items
@@ -32,7 +38,7 @@ from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.programs import may_become_executable, not_executable
 from preflight.modules.support.transfer.room import expect_room, find_moved, is_short
-from preflight.modules.support.transfer.staging import folders_of
+from preflight.modules.support.transfer.staging import estimate, folders_of
 from preflight.modules.support.transfer.tree import Tree, kept_names, parent_of
 from preflight.system.listing import first_few
 
@@ -86,6 +92,20 @@ class Comparison(NamedTuple):
             to_send_bytes=sum(sizes.values()),
             to_update_bytes=sum(size for part, size in sizes.items() if part.name in updates),
         )
+
+    @property
+    def is_worth_estimating(self) -> bool:
+        """Whether the upload is large, and can reuse an old file."""
+        if sum(self.plan.bytes_to_send(self.old_digests).values()) < WORTHWHILE_BYTES:
+            return False
+        old = self.old_files
+        return bool(old_versions(new_files(self.plan.files, old), old))
+
+    async def savings(self, files: dict[Part, str], ctx: TaskContext) -> Savings | None:
+        """Estimate the upload of the plan's ``files``, whose sources are on the controller."""
+        sizes = {part.name: n for part, n in self.plan.bytes_to_send(self.old_digests).items()}
+        lengths = {part.name: part.size - sizes.get(part.name, 0) for part in files}
+        return await estimate(files, self.old_files, lengths, ctx)
 
     async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:
         """Return what was written on the target, among all that ``steps`` replace or delete."""

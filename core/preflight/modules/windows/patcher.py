@@ -43,7 +43,9 @@ class WindowsPatcher:
             lists += (await run_check("chunk-lists", {"names": batch}, _Stored, self._ctx)).lists
         return Survey(can_patch=True, can_gunzip=True, lists=b"".join(lists))
 
-    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+    async def blocks(
+        self, paths: Sequence[str], count: int, *, with_digests: bool, read_only: bool = False
+    ) -> list[Blocks]:
         query = {
             "paths": paths,
             "blocks": count,

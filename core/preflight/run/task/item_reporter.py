@@ -117,4 +117,5 @@ class SingleReporter:
         if result.check is not None:
             self._report.to_send_bytes[result.index] = result.check.to_send_bytes
             self._report.to_update_bytes[result.index] = result.check.to_update_bytes
+            self._report.to_save_bytes[result.index] = result.check.to_save_bytes
             self._report.changes = self._ctx.visible_changes(result.check)

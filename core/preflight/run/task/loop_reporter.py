@@ -168,6 +168,7 @@ class LoopReporter:
         if result.check is not None and result.check.to_send_bytes:
             self._report.to_send_bytes[result.index] = result.check.to_send_bytes
             self._report.to_update_bytes[result.index] = result.check.to_update_bytes
+            self._report.to_save_bytes[result.index] = result.check.to_save_bytes
 
     def _visible_changes(self, result: ItemResult) -> list[Change]:
         if result.check is None:

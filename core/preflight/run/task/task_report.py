@@ -64,6 +64,7 @@ class TaskReport:
         self.to_send_bytes: dict[int, int] = {}
         """What the latest check of each item expects to upload."""
         self.to_update_bytes: dict[int, int] = {}
+        self.to_save_bytes: dict[int, int] = {}
         self._sent_bytes = 0
         self._made_change = False
 
@@ -201,6 +202,7 @@ class TaskReport:
                 outlook=outlook,
                 to_send_bytes=sum(self.to_send_bytes.values()),
                 to_update_bytes=sum(self.to_update_bytes.values()),
+                to_save_bytes=sum(self.to_save_bytes.values()),
                 sent_bytes=self._sent_bytes,
             )
         )

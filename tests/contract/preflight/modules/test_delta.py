@@ -9,6 +9,8 @@ import sys
 import pytest
 from hypothesis import HealthCheck, example, given, settings
 
+from preflight.interfaces.transfers import Transfers
+from preflight.modules.support import base
 from preflight.modules.support.transfer.delta import blocks, cache, chunks, patches, posix, sender
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.delta import SEEDED, check_scenario, mixed_bytes, scenarios
@@ -150,6 +152,65 @@ async def test_a_check_of_file_counts_only_what_crosses_the_line(tmp_path):
         for param, size in (("src", len(OLD)), ("remote_src", 0)):
             task = {param: str(tmp_path / "a.js"), "dest": str(tmp_path / "b.js")}
             assert (await bench.check("file", **task)).to_send_bytes == size
+
+
+@pytest.fixture
+def check(bench, tmp_path, stores):
+    """Check these files as an operator does, which must change neither the diff nor the target."""
+    bench.target.is_local = False
+
+    async def run(files, module="sync"):
+        src, dest = write_tree(tmp_path / "next", files), tmp_path / "dest"
+        before, found, scripts = (read_tree(dest), read_tree(stores / "chunks")), [], []
+        if module == "file":
+            src, dest = src.joinpath(*files), dest.joinpath(*files)
+        elif module == "archive":
+            src = shutil.make_archive(src, "tar", src)
+        for estimates in (False, True):
+            bench.change_context(transfers=Transfers(checksum=True, estimates=estimates))
+            bench.target.exec_count = 0
+            found.append(await bench.check(module, src=str(src), dest=str(dest)))
+            scripts.append(bench.target.exec_count)
+        run.more_scripts = scripts[1] - scripts[0]
+        for field in ("changes", "essential", "stamps", "message", "to_send_bytes"):
+            assert getattr(found[0], field) == getattr(found[1], field)
+        assert (read_tree(tmp_path / "dest"), read_tree(stores / "chunks")) == before
+        return found[1].to_send_bytes - found[1].to_save_bytes, found[1].to_update_bytes
+
+    return run
+
+
+@pytest.mark.parametrize("module", ["sync", "archive", "file"])
+async def test_a_check_estimates_an_update_once(deploy, check, stores, monkeypatch, module):
+    await deploy({"a-1.pak": OLD})
+    shutil.rmtree(stores / "delta")
+    work = [(chunks, "compare_lists"), (patches, "compressed_ratio")]
+    calls = [record_calls(monkeypatch, *function) for function in work]
+    files = {"a-2.pak": OLD + mixed_bytes(random.Random(2), 400_000)}
+    first, second = await check(files, module), await check(files, module)
+    assert first == second == (pytest.approx(await deploy(files), rel=0.05), 0)
+    assert [len(each) for each in calls] == [1, 1]
+
+
+async def test_a_check_tells_new_tags_from_a_new_film(check, tmp_path, monkeypatch):
+    film = os.urandom(5 * MB)
+    write_tree(tmp_path, {"dest/a.mp4": film, "bin/mktemp": b'#!/bin/sh\n: >"$0.ran"'})
+    (tmp_path / "bin/mktemp").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+    expected, uncertain = await check({"a.mp4": b"tags" + film[9:]})
+    assert 0 < expected == uncertain < 200_000
+    assert not (tmp_path / "bin/mktemp.ran").exists()
+    assert await check({"a.mp4": film[::-1]}) == (len(film), 0)
+    monkeypatch.setattr(base, "_ESTIMATE_S", 0)
+    assert await check({"a.mp4": film[::-1]}) == (len(film), len(film))
+
+
+async def test_a_check_estimates_only_large_updates(check, tmp_path):
+    write_tree(tmp_path / "dest", {"a.pak": OLD, "b.js": OLD[:500_000]})
+    for files in ({"a.pak": OLD}, {"b.js": NEW[:600_000]}):
+        for module in ("sync", "file"):
+            await check(files, module)
+            assert check.more_scripts == 0
 
 
 async def test_smaller_files_of_a_large_transfer_are_patched(deploy, stores):

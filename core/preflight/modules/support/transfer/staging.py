@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, cast
 
 from preflight.errors import ModuleError, PreflightError, TargetUnreachable
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.transfers import CONNECTION_LOST, Meter, Part, StagingTarget
+from preflight.interfaces.transfers import CONNECTION_LOST, Meter, Part, Savings, StagingTarget
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.support.inspection import PathState
 from preflight.modules.support.transfer.delta.bases import SMALL_BYTES, WORTHWHILE_BYTES, OldFiles
@@ -138,6 +138,29 @@ async def upload_file(
         signature = await PosixFolders(ctx).commit_and_sign(path, staged, part, mode)
         remember_digest(path, signature, sha256, ctx)
     return staged.sent_bytes
+
+
+async def estimate_file(
+    source: str, size: int, sha256: str, old: PathState, ctx: TaskContext
+) -> Savings | None:
+    """Return what :func:`upload_file` would save, if there can be an old version."""
+    part = Part(staged_name("", sha256), source, size)
+    old_files = _as_old_files(old, part, ctx)
+    if not (old.sha256 or old_files.may_have_relatives):
+        return None
+    return await estimate({part: sha256}, old_files, {}, ctx)
+
+
+async def estimate(
+    files: Mapping[Part, str], old: OldFiles, lengths: Mapping[str, int], ctx: TaskContext
+) -> Savings | None:
+    """Return what :class:`Staging` would save beyond the ``lengths`` that need no upload."""
+    from preflight.modules.support.transfer.delta.sender import Sender  # few runs need it
+
+    async def read(ctx: TaskContext) -> Savings | None:
+        return await Sender(files, old, folders_of(ctx), ctx).estimate(lengths)
+
+    return await reconnecting(read, ctx)
 
 
 def _as_old_files(old: PathState, part: Part, ctx: TaskContext) -> OldFiles:

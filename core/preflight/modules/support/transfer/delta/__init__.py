@@ -22,5 +22,8 @@ back, so the length of a staged file still says where to resume.
 Nothing here is trusted. ``staging.py`` uploads what ``sender.py`` has left out, verifies all
 checksums, and sends a wrong file again, whole. A stale list or an edited old file only costs time.
 
+An operator's check takes the same steps up to the patches, and estimates their payloads from
+samples. Of the files without a list it searches only media, on POSIX in coarse blocks.
+
 Lists, ranges and payloads depend on content alone, so all targets share them (``cache.py``).
 """

@@ -75,6 +75,11 @@ def worth_searching(files: Sequence[NewFile], old: OldFiles) -> list[NewFile]:
     return replacing[: large + _SEARCHED_SMALLER_FILES] if is_worthwhile(files) else []
 
 
+def new_files(files: Mapping[Part, str], old: OldFiles) -> list[NewFile]:
+    names = {staged: name for name, staged in old.moves.items()}
+    return [NewFile(names[part.name], part, sha256) for part, sha256 in files.items()]
+
+
 def is_worthwhile(files: Sequence[NewFile]) -> bool:
     return sum(file.part.size for file in files) >= WORTHWHILE_BYTES
 

@@ -9,10 +9,12 @@ from collections.abc import Sequence
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.delta.bases import NewFile, extension, is_worthwhile
 from preflight.system import packed
+from preflight.system.gzip_stream import gzip_bytes
 from preflight.system.threads import stop_if_cancelled
 
 _SAMPLES = 32
 _SAMPLE_BYTES = 2048
+_WINDOW_BYTES = 65536  # shorter samples compress worse than the whole
 _MAX_RATIO = 0.88
 _JUDGED_ALONE_BYTES = 16 * 1024 * 1024
 
@@ -32,14 +34,29 @@ def compressible_files(files: Sequence[NewFile]) -> set[NewFile]:
 
 
 def is_compressible(parts: Sequence[Part]) -> bool:
-    """Compress samples that are spread evenly over all parts."""
-    stride = max(sum(part.size - part.offset for part in parts) // _SAMPLES, _SAMPLE_BYTES)
+    sample = _sample(parts, _SAMPLE_BYTES)
+    return len(zlib.compress(sample, 1)) < len(sample) * _MAX_RATIO
+
+
+def compressed_ratio(parts: Sequence[Part]) -> float:
+    """Estimate which share of a payload crosses the line."""
+    if not is_compressible(parts):
+        return 1.0
+    sample = _sample(parts, _WINDOW_BYTES)
+    return min(1.0, len(gzip_bytes(sample)) / len(sample))
+
+
+def _sample(parts: Sequence[Part], size: int) -> bytes:
+    """Join pieces of this size that are spread evenly over the parts, as if those were one file."""
+    stride = max(sum(part.size - part.offset for part in parts) // _SAMPLES, size)
     sample, skip = bytearray(), 0
     for part in parts:
         stop_if_cancelled()
-        for position in range(part.offset + skip, part.size, stride):
-            with packed.open_file(part.source) as file:
-                file.seek(position)
-                sample += file.read(min(_SAMPLE_BYTES, part.size - position))
+        for position in range(part.offset + skip - stride, part.size, stride):
+            start, end = max(position, part.offset), min(position + size, part.size)
+            if start < end:
+                with packed.open_file(part.source) as file:
+                    file.seek(start)
+                    sample += file.read(end - start)
         skip = (part.offset + skip - part.size) % stride
-    return len(zlib.compress(sample, 1)) < len(sample) * _MAX_RATIO
+    return bytes(sample)

@@ -59,11 +59,14 @@ class Patcher(Protocol):
         """Read these lists from the store. A missing one is no error."""
         ...
 
-    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+    async def blocks(
+        self, paths: Sequence[str], count: int, *, with_digests: bool, read_only: bool = False
+    ) -> list[Blocks]:
         """Divide each file into ``count`` blocks, and ignore the remainder.
 
         A file has no blocks if it is unreadable, or if they would be shorter than their heads.
-        A target for which digests are costly may make fewer blocks.
+        A target for which digests are costly may make fewer blocks, as they are on POSIX if
+        ``read_only`` rules out temporary files.
         """
         ...
 

@@ -14,7 +14,7 @@ from preflight.interfaces.transfers import Part
 from preflight.modules.support.transfer.delta.bases import NewFile
 from preflight.modules.support.transfer.delta.cache import Cache
 from preflight.modules.support.transfer.delta.chunks import Range
-from preflight.modules.support.transfer.delta.compression import is_compressible
+from preflight.modules.support.transfer.delta.compression import compressed_ratio, is_compressible
 from preflight.modules.support.transfer.delta.patcher import PAYLOAD_PREFIX, Step
 from preflight.system import packed
 from preflight.system.gzip_stream import gzipped
@@ -52,13 +52,26 @@ class Patch:
         self.new_bytes += size
         return offset + size
 
+    @property
+    def _content(self) -> list[tuple[str, int, int]]:
+        return [(sha256, part.offset, part.size) for part, sha256 in self._pieces]
+
+    def estimate(self, cache: Cache) -> int:
+        """Return about how large the compressed payload is. Blocks, and raises ``OSError``."""
+
+        def measure() -> list[bytes]:
+            ratio = compressed_ratio([part for part, _ in self._pieces])
+            return [round(self.new_bytes * ratio).to_bytes(8)]
+
+        return int.from_bytes(cache.get(("estimate", self._content), measure).read_bytes())
+
     def payload(self, cache: Cache, *, may_compress: bool) -> Part | None:
         """Return the file to upload, named after its content. Blocks, and raises ``OSError``."""
         if not self._pieces:
             return None
         parts = [part for part, _ in self._pieces]
         suffix = ".gz" if may_compress and is_compressible(parts) else ""
-        key = "payload", suffix, [(sha256, part.offset, part.size) for part, sha256 in self._pieces]
+        key = "payload", suffix, self._content
         path = cache.get(key, lambda: gzipped(_read(parts)) if suffix else _read(parts))
         with path.open("rb") as file:
             digest = hashlib.file_digest(file, "sha256").hexdigest()

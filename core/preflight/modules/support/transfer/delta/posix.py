@@ -64,7 +64,7 @@ part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
 least() {{ echo $(($1 < $2 ? $1 : $2)); }}
 (
 work=
-if [ $with_digests = 1 ] && split /dev/null && head -qc1 /dev/null && cut -c1 /dev/null; then
+if [ $may_split = 1 ] && split /dev/null && head -qc1 /dev/null && cut -c1 /dev/null; then
   trap 'rm -rf "$work"' EXIT
   trap exit HUP INT PIPE TERM
   work=$(mktemp -d /dev/shm/preflight.XXXXXX || mktemp -d)
@@ -115,8 +115,11 @@ class PosixPatcher:
         tools, _, lists = result.stdout.partition(b"\n")
         return Survey(b"dd" in tools, b"gzip" in tools, lists)
 
-    async def blocks(self, paths: Sequence[str], count: int, *, with_digests: bool) -> list[Blocks]:
+    async def blocks(
+        self, paths: Sequence[str], count: int, *, with_digests: bool, read_only: bool = False
+    ) -> list[Blocks]:
         variables = f"wanted={count} coarse={COARSE_BLOCK_BYTES} with_digests={with_digests:d}"
+        variables += f" may_split={with_digests and not read_only:d}"
         script = f"{variables}; set -- {' '.join(map(quote, paths))}{_BLOCKS}"
         output = io.BytesIO((await self._ctx.exec(script, keep_bytes=STORE_BYTES)).stdout)
         try:

@@ -6,14 +6,20 @@ import asyncio
 import logging
 import posixpath
 import time
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from typing import cast
 
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.transfers import CONNECTION_LOST, Part, StagingTarget, current_meter
+from preflight.interfaces.transfers import (
+    CONNECTION_LOST,
+    Part,
+    Savings,
+    StagingTarget,
+    current_meter,
+)
 from preflight.modules.support.by_runtime import ByRuntime
 from preflight.modules.support.transfer.delta import bases, blocks
 from preflight.modules.support.transfer.delta.bases import NewFile, OldFiles
@@ -47,8 +53,7 @@ class Sender:
     def __init__(
         self, files: Mapping[Part, str], old: OldFiles, folders: Folders, ctx: TaskContext
     ) -> None:
-        names = {staged: name for name, staged in old.moves.items()}
-        self._files = [NewFile(names[part.name], part, sha256) for part, sha256 in files.items()]
+        self._files = bases.new_files(files, old)
         self._duplicates = bases.duplicates(self._files)
         self._old = old
         self._folders = folders
@@ -58,6 +63,7 @@ class Sender:
         self._lists = Lists(self._files, self._cache)
         self._old_digests: dict[str, str] = {}
         self._searched: dict[NewFile, list[Range]] = {}  # outlasts a lost connection
+        self._rough: set[NewFile] = set()  # an apply compares these more closely than a check
         self._may_compress = True
         self._has_given_up = False
         self._has_built = False
@@ -95,6 +101,35 @@ class Sender:
             leftovers = [name for name in present if name.startswith(PAYLOAD_PREFIX)]
             if leftovers:
                 await self._folders.discard(root, leftovers)
+
+    async def estimate(self, lengths: Mapping[str, int]) -> Savings | None:
+        """Return what :meth:`build` would save on a slow line. Writes nothing on the target."""
+
+        def unsent(files: Iterable[NewFile]) -> int:
+            return sum(file.part.size - lengths.get(file.part.name, 0) for file in files)
+
+        with self._optional("estimate the upload"):
+            await self._find_relatives()
+            if not self._old.dest.entries:
+                return None
+            files = self._incomplete(lengths)
+            copies = await self._find_copies(files)
+            files = [file for file in files if file not in copies]
+            recipes = await self._recipes(files, uses_old=True, read_only=True)
+            whole = set(files) - {recipe.file for recipe in recipes}
+            rough = [recipe for recipe in recipes if recipe.file in self._rough]
+            exact = [recipe for recipe in recipes if recipe.file not in self._rough]
+            uncertain = unsent(whole & self._rough) + await self._payload_bytes(rough, lengths)
+            certain = unsent(whole - self._rough) + await self._payload_bytes(exact, lengths)
+            return Savings(unsent(self._files) - certain - uncertain, uncertain)
+        return None
+
+    async def _payload_bytes(self, recipes: Sequence[Recipe], lengths: Mapping[str, int]) -> int:
+        sizes = (
+            patch.estimate(self._cache) if self._may_compress else patch.new_bytes
+            for patch in divide(recipes, lengths)
+        )
+        return await run_in_thread(lambda: sum(sizes))
 
     async def copy_duplicates(self, root: str, lengths: dict[str, int]) -> None:
         copies = [
@@ -165,14 +200,15 @@ class Sender:
                     digests.update(zip(batch, found, strict=True))
         return {name: digests[name] for name in names if name in digests}
 
-    async def _copy_old(self, root: str, lengths: dict[str, int]) -> None:
-        files = self._incomplete(lengths)
+    async def _find_copies(self, files: Sequence[NewFile]) -> dict[NewFile, str]:
         digests = await self._hash_old(bases.possible_copies(files, self._old))
         paths = {sha256: self._old_path(name) for name, sha256 in digests.items()}
-        found = [file for file in files if file.sha256 in paths]
-        await self._copy(
-            [file.part._replace(source=paths[file.sha256]) for file in found], root, lengths
-        )
+        return {file: paths[file.sha256] for file in files if file.sha256 in paths}
+
+    async def _copy_old(self, root: str, lengths: dict[str, int]) -> None:
+        copies = await self._find_copies(self._incomplete(lengths))
+        parts = [file.part._replace(source=path) for file, path in copies.items()]
+        await self._copy(parts, root, lengths)
 
     async def _copy(self, parts: Sequence[Part], root: str, lengths: dict[str, int]) -> None:
         if parts:
@@ -183,7 +219,9 @@ class Sender:
             await self._folders.copy(root, parts)
             lengths.update({part.name: part.size for part in parts})
 
-    async def _recipes(self, files: Sequence[NewFile], *, uses_old: bool) -> list[Recipe]:
+    async def _recipes(
+        self, files: Sequence[NewFile], *, uses_old: bool, read_only: bool = False
+    ) -> list[Recipe]:
         listed = await run_in_thread(partial(self._lists.with_list, files)) if uses_old else []
         large = bases.worth_searching(files, self._old) if uses_old else []
         versions = bases.old_versions(list({*listed, *large}), self._old)
@@ -204,8 +242,12 @@ class Sender:
             if versions.get(file) in digests
         }
         unlisted = [file for file in large if file in versions and not found.get(file)]
+        if read_only:  # coarse blocks find a film's new tags, but little in a program
+            self._rough = set(unlisted)
+            unlisted = [file for file in unlisted if file.is_media]
         with self._optional("search old files"):
-            found |= await self._search({file: self._old_path(versions[file]) for file in unlisted})
+            paths = {file: self._old_path(versions[file]) for file in unlisted}
+            found |= await self._search(paths, read_only=read_only)
         recipes: list[Recipe] = []
         for file in files:
             ranges = found.get(file, [])
@@ -215,7 +257,9 @@ class Sender:
                 recipes.append(Recipe(file, [Range(file.part.size, None)]))
         return recipes
 
-    async def _search(self, old_paths: Mapping[NewFile, str]) -> dict[NewFile, list[Range]]:
+    async def _search(
+        self, old_paths: Mapping[NewFile, str], *, read_only: bool
+    ) -> dict[NewFile, list[Range]]:
         """Compare files with old ones that have no list, unless a sample shows no likeness."""
         for batch in batches([file for file in old_paths if file not in self._searched]):
             paths = [old_paths[file] for file in batch]
@@ -224,8 +268,12 @@ class Sender:
                 ranges: list[Range] = []
                 if await run_in_thread(partial(blocks.resembles, file.part, sample)):
                     count = blocks.block_count(sample.size * blocks.SAMPLE_BLOCKS)
-                    (old,) = await self._patcher.blocks([path], count, with_digests=True)
+                    (old,) = await self._patcher.blocks(
+                        [path], count, with_digests=True, read_only=read_only
+                    )
                     ranges = await run_in_thread(partial(self._lists.ranges_from_blocks, file, old))
+                else:
+                    self._rough.discard(file)
                 self._searched[file] = ranges
         return {file: self._searched[file] for file in old_paths}
 

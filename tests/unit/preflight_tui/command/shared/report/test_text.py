@@ -238,9 +238,22 @@ def test_markdown_fits_a_comment_with_many_machines_or_many_tasks():
 
 
 @pytest.mark.parametrize(
+    ("uncertain", "other", "text"),
+    [(0, 0, "About 2.0 MB"), (10**6, 0, "At most 2.0 MB"), (0, 10**6, "At most 3.0 MB")],
+)
+def test_an_estimate_is_close_only_if_little_is_unknown(uncertain, other, text):
+    sizes = {"to_send_bytes": 9 * 10**6, "to_save_bytes": 7 * 10**6, "to_update_bytes": uncertain}
+    events = [
+        TaskFinished(target="a", task="t", status="changed", **sizes),
+        TaskFinished(target="b", task="t", status="changed", to_send_bytes=other),
+    ]
+    assert f"{text} to send (" in report(collect(["a", "b"], events, mode="check"))[-1]
+
+
+@pytest.mark.parametrize(
     ("mode", "status", "to_update", "text"),
     [
-        ("check", "changed", 0, "At most 60.0 MB of new files to send."),
+        ("check", "changed", 0, "At most 60.0 MB of new data to send."),
         ("check", "changed", 30, "At most 60.0 MB of changed files to send (often only parts)."),
         (
             "check",
