@@ -29,10 +29,8 @@ the saved rules are compared, so a direct change with `iptables` goes unnoticed.
 ### firewalld
 
 Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
-later. A rule cannot have both `ports` and `remote_ports`. Every change reloads firewalld, which
-discards its unsaved settings.
-
-This was tested with the configuration tools of firewalld 1.3, but not with a running firewalld.
+later. A rule cannot have both `ports` and `remote_ports`. A change reloads firewalld, and warns if
+that affects unsaved rules.
 
 ## On Windows
 
@@ -82,6 +80,7 @@ from preflight.modules.windows.firewall_rule import (
 )
 from preflight.project.playbook.model import TaskSpec
 
+_MAX_UNSAVED = 10
 _INSPECT = f"""{NEED}
 ss -Htnp state established 2>/dev/null | awk '/"(sshd|dropbear)/ {{ print "session=" $4, $3 }}'
 if firewall-cmd --state >/dev/null 2>&1; then echo firewall=firewalld {firewalld.INSPECT}
@@ -153,11 +152,18 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         return FirewallState(backend(rule.name, result.text), connections)
 
     def warnings(
-        self, rule: Rule, state: FirewallState, _diff: Diff, _ctx: TaskContext
+        self, rule: Rule, state: FirewallState, diff: Diff, _ctx: TaskContext
     ) -> list[str]:
         found = [open_ports_warning(rule.name)] if rule.opens_everything else []
         if rule.entries and state.firewall.note:
             found.append("ufw is inactive, so its rules have no effect: allow SSH, then enable it")
+        if diff.changes and (unsaved := state.firewall.unsaved):
+            effects = ", ".join(unsaved[:_MAX_UNSAVED])
+            more = " and more" if len(unsaved) > _MAX_UNSAVED else ""
+            found.append(
+                f"this change reloads firewalld's saved settings, so {effects}{more}: "
+                "make what should stay permanent, with firewall_rule or firewall-cmd --permanent"
+            )
         return found
 
     def diff(self, rule: Rule, state: FirewallState) -> Diff:

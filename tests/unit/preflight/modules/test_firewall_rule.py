@@ -69,6 +69,23 @@ def test_refuses_a_reload_that_discards_an_unsaved_permission():
         diff(firewalld("", running="ssh"), ports=80)
 
 
+@pytest.mark.parametrize(
+    ("running", "ensure", "expected"),
+    [
+        ("ssh http mdns", "present", "so public loses service http:"),
+        ("ssh", "present", "so public gets service mdns:"),
+        ("ssh mdns\n  masquerade: yes", "present", "so public loses masquerade:"),
+        ("mdns ssh\n  interfaces: eth0", "present", ""),
+        ("ssh http", "absent", ""),
+    ],
+)
+def test_a_reload_warns_about_unsaved_settings(running, ensure, expected):
+    rule = MODULE.bind({"name": "ssh", "ports": 22, "ensure": ensure})
+    state = FirewallState(firewalld("", "ssh mdns", running), [])
+    warnings = MODULE.warnings(rule, state, MODULE.diff(rule, state), None)
+    assert [expected in text for text in warnings] == ([True] if expected else [])
+
+
 def test_two_ufw_rules_cannot_share_an_entry():
     with pytest.raises(ModuleError, match="rule ssh matches the same traffic"):
         diff(ufw(OWN, name="admin"), name="admin", ports=22)

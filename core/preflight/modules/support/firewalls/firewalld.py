@@ -6,7 +6,7 @@ import hashlib
 import html
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from preflight.modules.support.firewalls.entries import ANY, FirewallEntry, InboundSsh, has_port
 from preflight.modules.support.params import invalid
@@ -28,6 +28,9 @@ _REMOTE_SIDES: dict[tuple[str, ...], str] = {
     ("ANY", "HOST"): "source",
     ("HOST", "ANY"): "destination",
 }
+# Interfaces are left out: NetworkManager, Docker and libvirt assign theirs again after a reload.
+_LISTS = ("services", "ports", "protocols", "sources", "source-ports", "icmp-blocks")
+_SWITCHES = ("masquerade", "forward", "icmp-block-inversion")
 _RICH_RULE = re.compile(
     r'rule family="ipv[46]" (?P<side>source|destination) address="(?P<network>[^"]+)" '
     r'(?:(?P<kind>port|source-port) port="(?P<ports>[\d-]+)" )?'
@@ -47,6 +50,11 @@ class Firewalld:
         self.entries = _entries(self._policies.get(self._policy, ""))
         self.running = _entries(running.get(self._policy, ""))
         self.note = ""
+        running.pop(self._policy, None)  # the diff shows this one
+        self.unsaved = [
+            *_unsaved(self._running_zones, self._zones),
+            *_unsaved(running, self._policies),
+        ]
 
     def adapt(self, desired: Sequence[FirewallEntry]) -> list[FirewallEntry]:
         """Refuse entries that a rich rule cannot express."""
@@ -109,6 +117,23 @@ def _values(section: str, field: str) -> list[str]:
 
 def _rich_rules(section: str) -> list[str]:
     return re.findall(r"(?m)^\s+(rule .*\S)", section)
+
+
+def _settings(section: str) -> set[str]:
+    return {
+        *(f"{field[:-1]} {value}" for field in _LISTS for value in _values(section, field)),
+        *(field for field in _SWITCHES if _values(section, field) == ["yes"]),
+        *(f"forward-port {value}" for value in re.findall(r"port=\S+:proto=\S+", section)),
+        *_rich_rules(section),
+    }
+
+
+def _unsaved(running: dict[str, str], saved: dict[str, str]) -> Iterator[str]:
+    """Yield what a reload does to the running zones or policies."""
+    for name, section in running.items():
+        before, after = _settings(section), _settings(saved.get(name, ""))
+        yield from (f"{name} loses {setting}" for setting in sorted(before - after))
+        yield from (f"{name} gets {setting}" for setting in sorted(after - before))
 
 
 def _permissions(zone: str) -> set[str]:
