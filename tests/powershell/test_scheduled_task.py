@@ -119,6 +119,21 @@ async def test_does_not_discard_a_stored_password(bench, machine):
         await bench.check("scheduled_task", **PLAYER, arguments="-x")
 
 
+async def test_run_as_keeps_a_stored_password_or_warns(bench, machine):
+    warnings = []
+    bench.change_context(on_warning=warnings.append)
+    job = {**DAILY, "run_as": "kiosk"}
+    await bench.converge("user", name="kiosk")
+    await bench.converge("scheduled_task", **job)
+    ((name, xml),) = machine["tasks"].items()
+    machine["tasks"] = {name: xml.replace("InteractiveToken", "Password")}
+    assert not (await bench.check("scheduled_task", **job)).needs_change
+    assert (await bench.check("scheduled_task", **DAILY)).needs_change
+    assert not warnings
+    await bench.converge("scheduled_task", **job, start_at="04:00")
+    assert ["discards its stored password" in text for text in set(warnings)] == [True]
+
+
 async def test_weekly_repeating_and_restarting(bench, machine):
     args = {**DAILY, "trigger": "weekly", "days": ["friday", "monday"], "run_as": "Users"}
     await bench.converge("scheduled_task", **args, repeat_every="90m", restart_on_failure=True)

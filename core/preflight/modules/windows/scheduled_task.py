@@ -43,9 +43,6 @@ If the scheduled task already exists, preflight:
 - removes any additional triggers and programs;
 - resets omitted params to their defaults, except `run_as`, `repeat_every` and `restart_on_failure`.
   Other settings stay.
-
-To change a task that has a stored password, you must set `run_as`. The stored password is then
-discarded.
 """
 
 from __future__ import annotations
@@ -60,7 +57,7 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
-from preflight.interfaces.module import Args
+from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.effects import claims_on
@@ -84,6 +81,7 @@ from preflight.project.playbook.model import TaskSpec
 _BUILTIN_SIDS = {**SERVICE_SIDS, "users": USERS_SID}
 _LOGON_TYPES = {"S4U": 2, "InteractiveToken": 3, "Group": 4}
 _SERVICE_LOGON = 5
+_PASSWORD_LOGONS = ("Password", "InteractiveTokenOrPassword")
 _BELOW_NORMAL_PRIORITY = 7
 _REPEAT_SECONDS = range(60, 31 * 24 * 3600 + 1)
 _CONTROL_PARAMS = ("name", "path", "state", "enabled")
@@ -312,7 +310,12 @@ def _merge(desired: DesiredTask, task: Task, actual: Task) -> Task:
     is_own_logon = _unqualified(actual.trigger_user) in own_names
     if task.trigger == "onlogon" and (keeps_account or task.is_service or is_own_logon):
         kept.append("trigger_user")
-    return msgspec.structs.replace(task, **{field: getattr(actual, field) for field in kept})
+    task = msgspec.structs.replace(task, **{field: getattr(actual, field) for field in kept})
+    # Registering a task again discards its password, which a background job needs.
+    needs_password = actual.logon in _PASSWORD_LOGONS and task.trigger != "onlogon"
+    if needs_password and msgspec.structs.replace(task, logon=actual.logon) == actual:
+        return actual
+    return task
 
 
 def _unqualified(account: str) -> str:
@@ -359,6 +362,18 @@ def _trial(machine: Machine) -> Trial:
 class _ScheduledTaskModule(ScriptedModule[DesiredTask, TaskState]):
     def is_free_text(self, _params: DesiredTask, change: Change) -> bool:
         return change.path.endswith("(arguments)")
+
+    def warnings(
+        self, params: DesiredTask, state: TaskState, diff: Diff, _ctx: TaskContext
+    ) -> list[str]:
+        """Warn about losing a stored password, unless the new account needs none."""
+        needs_session = diff.steps.get("logon_type") not in (None, _SERVICE_LOGON)
+        if not (needs_session and state.xml and read_task(state.xml).logon in _PASSWORD_LOGONS):
+            return []
+        return [
+            f"changing {_title(params)} discards its stored password, so it runs only while its "
+            "account is signed in: for a background job, set run_as: SYSTEM"
+        ]
 
     def unmet(self, params: DesiredTask, state: TaskState, /) -> list[Change]:
         """A restart must leave the program running."""
