@@ -24,7 +24,7 @@ A service that the task starts must still be running one second later. Otherwise
 shows the journal. A failed unit counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. Another `startup_type` undoes that.
-Units in `/etc/systemd/system` cannot be masked: use `stopped` and `manual`.
+Your own units in `/etc/systemd/system` get `systemctl disable` instead.
 
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
 - With `user`, the task still needs root. The account must be signed in, or
@@ -163,7 +163,8 @@ property() { printf '%s\n' "$properties" | sed -n "s/^$1=//p"; }
 describe() {
   properties=$(systemctl show -p Id,Names,LoadState,LoadError,ActiveState,SubState,UnitFileState \
     -p NeedDaemonReload,FragmentPath,DropInPaths,Type,RemainAfterExit,CanReload,Triggers \
-    -p Accept,Listen,PrivateNetwork,NetworkNamespacePath,SocketProtocol -- "$1") || exit 1
+    -p Accept,Listen,PrivateNetwork,NetworkNamespacePath,SocketProtocol \
+    -p TriggeredBy -- "$1") || exit 1
   printf '%s\n' "$properties"
   id=$(property Id)
   file=$admin_units/$id
@@ -173,7 +174,11 @@ describe "$unit"
 case $properties in *LoadState=bad-setting*) printf 'BadSettings=%s\n' "$(bad_settings "$id")"; esac
 printf 'Directory=%s\n' "$admin_units" $other_units
 echo "Enabled=$(systemctl is-enabled -- "$id" 2>/dev/null | tail -n 1)"
-if [ -e "$file" ] || [ -L "$file" ]; then printf '%s\n' "MaskError=its unit file is $file"
+if [ -e "$file" ] || [ -L "$file" ]; then
+  echo MaskPathTaken=yes
+  for trigger in $(property TriggeredBy); do
+    ! systemctl is-active --quiet -- "$trigger" || printf 'ActiveTrigger=%s\n' "$trigger"
+  done
 elif [ -d "$admin_units" ] && [ ! -w "$admin_units" ]; then
   echo "MaskError=$admin_units is not writable"
 fi
@@ -271,6 +276,7 @@ systemctl disable -- "$unit" || exit 1
 if [ -n "$file" ] && [ ! -L "$admin_units/$unit" ]; then systemctl link -- "$file" || exit 1; fi
 """
 _FLUSH = flush('"$admin_units"')
+_NOT_MASKED = "; your own unit cannot be masked, so it can still be started on request"
 _RUNNING = ("active", "reloading", "refreshing")
 _NOT_RUNNING = ("inactive", "failed")
 # For each startup_type, the results of "systemctl is-enabled" that satisfy it, the usual one first.
@@ -351,6 +357,8 @@ class Unit(msgspec.Struct, frozen=True, kw_only=True):
     exits_after_start: bool
     is_elapsed_timer: bool
     mask_error: str
+    is_own: bool  # its file is where a mask would go
+    active_trigger: str  # a timer, socket or path that starts it; known only if ``is_own``
 
     @property
     def is_outdated(self) -> bool:
@@ -418,11 +426,12 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             cause = cause or "install the package that provides it"
             raise ModuleError(f"cannot load unit {params.name} ({load_state}): {cause}")
         oneshot = properties.get("Type") == "oneshot"
+        enabled = properties.get("Enabled") or properties.get("UnitFileState", "")
         return Unit(
             id=unit_id,
             exists=not is_missing,
             active=properties.get("ActiveState", ""),
-            enabled=properties.get("Enabled") or properties.get("UnitFileState", ""),
+            enabled=enabled,
             config_names=config_names(properties),
             triggered_config_names=frozenset[str]().union(*map(config_names, triggered)),
             directories=directories,
@@ -444,6 +453,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             exits_after_start=oneshot and properties.get("RemainAfterExit") == "no",
             is_elapsed_timer=properties.get("SubState") == "elapsed",
             mask_error=properties.get("MaskError", ""),
+            is_own="MaskPathTaken" in properties and enabled != "masked",
+            active_trigger=properties.get("ActiveTrigger", ""),
         )
 
     def diff(self, params: ServiceParams, unit: Unit) -> Diff:
@@ -461,19 +472,27 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             changes = [Change(path=f"{name} (unit files)", before="outdated", after="reloaded")]
         if not changes and not unit.exists:
             return Diff(message=f"{name} does not exist")
+        note = _NOT_MASKED if _startup(params, unit) != params.startup else ""
         if not changes:
             enabled = unit.enabled or "no unit file"
-            return Diff(message=f"{name} is up to date: {unit.active}, {enabled}")
+            return Diff(message=f"{name} is up to date: {unit.active}, {enabled}{note}")
         summary = ", ".join(f"{change.before} → {change.after}" for change in changes)
-        if params.startup_type == "disabled" and _startup_changes(params, unit):
+        if params.startup_type == "disabled" and not unit.is_own and _startup_changes(params, unit):
             summary += "; nothing can start it, unlike with startup_type: manual"
         essential = without_earlier_state(changes, name, params)
-        return Diff(changes=changes, essential=essential, message=f"{name}: {summary}")
+        return Diff(changes=changes, essential=essential, message=f"{name}: {summary}{note}")
 
     def warnings(
         self, params: ServiceParams, unit: Unit, diff: Diff, ctx: TaskContext
     ) -> list[str]:
-        """Warn about a unit that is missing or never starts. ``change`` warns for itself."""
+        """Warn about a unit that is missing, starts again or never starts. So does ``change``."""
+        if (
+            params.startup == "disabled"
+            and unit.is_own
+            and unit.active_trigger
+            and not ctx.unapplied
+        ):
+            return [f"{unit.active_trigger} still starts {params.name}: disable that first"]
         if diff.changes:
             return []
         if not unit.exists and not _is_removed_by_playbook(unit, ctx):
@@ -501,7 +520,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         # Always reload before a start: systemd misses an edit that has an older timestamp.
         if unit.is_outdated or starts:
             steps.append(RELOAD)
-        if params.startup != "disabled" and _startup_changes(params, unit):
+        if _startup(params, unit) != "disabled" and _startup_changes(params, unit):
             steps += [*_startup_steps(params, unit), _FLUSH]
         if _restarts_socket(params, unit):
             steps += [assign(services=" ".join(unit.running_triggered)), _RESTART_SOCKET]
@@ -511,7 +530,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             steps.append(_systemctl("stop"))
         elif unit.needs_reload and unit.is_elapsed_timer:
             steps.append(_systemctl("restart"))  # a reload only reschedules waiting timers
-        if params.startup == "disabled" and _startup_changes(params, unit):
+        if _startup(params, unit) == "disabled" and _startup_changes(params, unit):
             steps += [_systemctl("mask"), _FLUSH]
         script, error = "\n".join(steps), f"failed to change service {params.name}"
         if unit.enabled == "transient" and params.state == "stopped" and params.startup is None:
@@ -582,6 +601,11 @@ def _restarts_socket(params: ServiceParams, unit: Unit) -> bool:
     return unit.needs_reload or not unit.is_listening or params.state == "restarted"
 
 
+def _startup(params: ServiceParams, unit: Unit) -> str | None:
+    """Return the startup type to set. A mask would replace the file of one's own unit."""
+    return "manual" if params.startup == "disabled" and unit.is_own else params.startup
+
+
 def _startup_warnings(params: ServiceParams, unit: Unit) -> list[str]:
     if params.startup == "automatic" and unit.never_wanted:
         return [f"{params.name} will not start at boot: it is wanted by {unit.never_wanted}"]
@@ -592,7 +616,7 @@ def _startup_warnings(params: ServiceParams, unit: Unit) -> list[str]:
 
 
 def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
-    name, current, desired = params.name, unit.enabled, params.startup
+    name, current, desired = params.name, unit.enabled, _startup(params, unit)
     if desired == "automatic" and current == "enabled" and unit.never_wanted and unit.not_linked_to:
         after = f"enabled for {unit.not_linked_to}"
         return [Change(path=f"{name} (startup)", before="never started", after=after)]

@@ -81,12 +81,12 @@ async def test_linked_unit_stays_linked_when_disabled(vm, bench):
     assert state(vm, "linked") == "inactive linked"
 
 
-async def test_unreachable_states_are_refused_before_anything_changes(vm, bench):
+async def test_own_unit_is_disabled_and_unreachable_states_are_refused(vm, bench):
     vm.write(f"{ETC}/local.service", DAEMON)
+    vm.write(f"{ETC}/local.timer", "[Timer]\nOnActiveSec=1d\n")
     vm.write(f"{LIB}/job.service", "[Service]\nType=oneshot\nExecStart=/bin/true\n")
-    vm.run("systemctl start local")
+    vm.run("systemctl --no-reload enable local; systemctl start local")
     for params, message in [
-        ({"name": "local", "state": "disabled"}, "cannot mask local: its unit file is /etc"),
         ({"name": "job", "state": "running"}, "oneshot unit and cannot stay running"),
         ({"name": "job", "startup_type": "automatic"}, "no .Install. section"),
         ({"name": "nope", "state": "running"}, r"cannot load unit nope \(not-found\).*not found"),
@@ -94,7 +94,15 @@ async def test_unreachable_states_are_refused_before_anything_changes(vm, bench)
         for phase in (bench.check, bench.apply):
             with pytest.raises(ModuleError, match=message):
                 await phase("service", **params)
-    assert state(vm, "local") == "active disabled"
+
+    warnings = []
+    bench.change_context(on_warning=warnings.append)
+    await bench.converge("service", name="local", state="disabled")
+    assert (state(vm, "local"), warnings) == ("inactive disabled", [])
+    vm.run("systemctl start local.timer")
+    result = await bench.check("service", name="local", state="disabled")
+    assert "up to date: inactive, disabled; your own unit cannot be masked" in result.message
+    assert warnings == ["local.timer still starts local: disable that first"]
 
     assert not (await bench.check("service", name="nope", state="disabled")).needs_change
     vm.write(f"{ETC}/local.service", "[Service]\nExecStart=bin/player\n")
