@@ -63,6 +63,7 @@ import re
 import shlex
 import signal
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Annotated, cast
 
 import msgspec
@@ -79,6 +80,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.discards import with_discards
 from preflight.modules.support.effects import command_effects
+from preflight.modules.support.failed_cd import first_folder, swallowed_failures
 from preflight.modules.support.params import (
     Path_,
     Scalar,
@@ -124,7 +126,7 @@ _SHELL = re.compile(r"(.*/)?(ba|da|a|k|z)?sh")
 _INTERPRETER = re.compile(
     r"(?i)(.*[/\\])?(\w*sh|busybox|env|envsubst|cmd|powershell|wsl|su|watch|tr|expr|test)(\.exe)?"
 )
-_WARNING = re.compile(rb"^preflight-warning: ([^\r\n]+)", re.MULTILINE)
+_WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
 _OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
@@ -200,9 +202,15 @@ class CommandModule:
         return result.stdout.endswith(b"exists\n")
 
     def relay_warnings(self, result: ExecResult, ctx: TaskContext) -> None:
-        """Report the warnings that the script of a built-in action has printed."""
-        for text in (*_WARNING.findall(result.stdout), *_WARNING.findall(result.stderr)):
-            ctx.warn(text.decode(errors="replace"))
+        """Report the warnings that the script of a built-in action has printed.
+
+        In a dry run, earlier tasks may still supply what is ``missing``, so the task waits instead.
+        """
+        for kind, line in (*_WARNING.findall(result.stdout), *_WARNING.findall(result.stderr)):
+            text = line.decode(errors="replace")
+            if kind == b"missing" and ctx.unapplied:
+                raise ModuleError(text)
+            ctx.warn(text)
 
     def record(self, result: ExecResult, ctx: TaskContext) -> None:
         """Pass on the result of the user's command, and warn if its children were killed."""
@@ -216,8 +224,18 @@ class ShellModule(CommandModule):
     """Runs a program, except when ``unless`` or ``creates`` shows that it is not needed."""
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Run ``unless`` or test ``creates``. With neither, the command always runs."""
+        """Find out whether the command runs. A dry run also looks for a script's first folder."""
         params = bind_shell(args)
+        check = await self._check_guard(params, ctx)
+        if check.needs_change and params.script and ctx.dry_run and not ctx.unapplied:
+            folder = first_folder(params.script)
+            with suppress(ModuleError):  # the apply will tell
+                if folder and not await self.path_exists(folder, None, ctx):
+                    ctx.warn(_cd_warning(folder))
+        return check
+
+    async def _check_guard(self, params: ShellParams, ctx: TaskContext) -> CheckResult:
+        """Run ``unless`` or test ``creates``. With neither, the command always runs."""
         would_run = f"would run {_display_command(params)}"
         if params.unless is not None:
             cmd, *rest = params.unless
@@ -254,6 +272,8 @@ class ShellModule(CommandModule):
             raise NotStartedError(problem)
         if result.exit_code != 0:
             raise ModuleError(_failure_message(params, result, ctx))
+        for folder in swallowed_failures(params.script or "", result.error_text):
+            ctx.warn(_cd_warning(folder))
         lines = len((params.script or "").strip().splitlines())
         what = f"a script of {lines} lines" if lines > 1 else _display_command(params)
         return ApplyResult(message=only_line(result, f"ran {what}"))
@@ -298,6 +318,11 @@ def _script(params: ShellParams) -> str:
     missing = f"{{ echo {shlex.quote(_NOT_FOUND)} >&2; exit 127; }}"
     call = " ".join([command, *args])
     return f"{enter}command -v -- {command} >/dev/null 2>&1 || {missing}\nexec {call}\n"
+
+
+def _cd_warning(folder: str) -> str:
+    problem = f"cd {folder} fails, but the script skips only what follows its && and continues"
+    return f"{problem}: check the path, and put cd on a line of its own"
 
 
 def _enter(folder: str | None) -> str:

@@ -148,7 +148,9 @@ def test_input_that_would_have_no_effect_is_reported(kiosk, manager, action, inp
     pam = "auth required pam_succeed_if.so user != root\n"
     kiosk.create({**XFCE, "etc/pam.d/lightdm-autologin": pam})
     kiosk.write(f"linux-{action}", inputs)
-    assert message in kiosk.preflight("check", 0)
+    output = kiosk.preflight("check", 0)
+    assert message in output
+    assert "ignored" not in output
 
 
 @pytest.mark.parametrize("browser", ["chromium", "firefox-esr"])
@@ -342,7 +344,12 @@ def test_browser_clears_a_foreign_lock_and_restarts_with_the_new_url(kiosk, rena
 
 def test_browser_reports_an_unknown_account(kiosk):
     kiosk.write("linux-browser", {"url": "page", "package": "", "username": "kisok"})
-    assert "there is no account kisok" in kiosk.preflight("apply", 0)
+    warning = "Look for the account: there is no account kisok"
+    for command, warns in (("check", False), ("apply", True), ("check", True)):
+        output = kiosk.preflight(command, 0)  # the first check has changes pending, so it waits
+        assert "there is no account kisok" in output
+        assert any("warning" in line and warning in line for line in output.splitlines()) == warns
+        assert "ignored" not in output
 
 
 def test_screen(kiosk: Kiosk) -> None:

@@ -40,7 +40,7 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
-from preflight.interfaces.module import Args
+from preflight.interfaces.module import Args, CheckResult, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.builtin import Builtin
@@ -59,6 +59,7 @@ from preflight.modules.windows.support.registry_data import (
 )
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 from preflight.project.nested import as_dict
+from preflight.project.playbook.model import is_builtin_action
 
 _HIVES = {
     "HKLM": "HKEY_LOCAL_MACHINE",
@@ -75,6 +76,8 @@ _PROTECTED = re.compile(
 )
 _USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
 _POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
+_TASKBAR_KEY = r"\Explorer\StuckRects3"
+_VISIBLE_TASKBAR = {8: 2}
 _SECRET = re.compile(r"pass(word|wd|phrase|$)|secret|token|credential", re.IGNORECASE)
 _TEXT_KINDS = ("string ", "expand_string ", "multi_string ", "binary ")
 
@@ -269,10 +272,15 @@ def is_text_data(shown: str | None) -> bool:
     return shown is not None and shown.startswith(_TEXT_KINDS)
 
 
+class _NothingToPatchError(ModuleError):
+    """The value to patch does not exist."""
+
+
 def _patched(desired: DesiredValue, actual: ValueData | None) -> ValueData:
-    if actual is None or actual.kind != "Binary":
-        message = "does not exist" if actual is None else "is not a binary value"
-        raise ModuleError(f"{desired.name} cannot be patched: it {message}")
+    if actual is None:
+        raise _NothingToPatchError(f"{desired.name} cannot be patched: it does not exist")
+    if actual.kind != "Binary":
+        raise ModuleError(f"{desired.name} cannot be patched: it is not a binary value")
     data = bytearray(base64.b64decode(cast("str", actual.data)))
     for offset, octet in desired.patch.items():
         if offset >= len(data):
@@ -294,7 +302,24 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("registry", key, {"values": {"Number": 1}}, change)
 
 
-_MODULE = ScriptedModule(
+class _RegistryModule(ScriptedModule[DesiredKey, KeyState]):
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        """Let windows-shell pass an account whose taskbar Explorer has not set up yet."""
+        try:
+            return await super().check(args, ctx)
+        except _NothingToPatchError as exc:
+            desired = self.bind(args)
+            if not (is_builtin_action(ctx.folder) and desired.key.endswith(_TASKBAR_KEY)):
+                raise
+            message = "the taskbar is visible, and has no settings until the account has signed in"
+            if desired.values[0].patch != _VISIBLE_TASKBAR:
+                if ctx.unapplied:  # a restart may sign it in
+                    raise ModuleError(message) from exc
+                ctx.warn(f"{message}: apply again then")
+            return CheckResult(needs_change=False, message=message, resources=exc.resources)
+
+
+_MODULE = _RegistryModule(
     "registry",
     bind=bind_registry,
     query=query,

@@ -109,26 +109,26 @@ tasks:
       args:
         - -c
         - |
-          fail() { echo "$1" >&2; exit 1; }
+          advise() { printf 'preflight-missing: %s\n' "$1" >&2; exit 0; }
           manager=$(readlink /etc/systemd/system/display-manager.service)
           manager=${manager##*/}
           manager=${manager%.service}
 
           if [ -z "$manager" ]; then
             case $(getent passwd -- "$LOGIN_USER") in */nologin | */false)
-              fail "$LOGIN_USER has no login shell, so the console cannot sign it in: set shell with the user module" ;;
+              advise "$LOGIN_USER has no login shell, so the console cannot sign it in: set shell with the user module" ;;
             esac
           elif [ "$LOGIN_USER" = root ] && grep -qs '^[^#]*user != root' "/etc/pam.d/${manager%3}-autologin"; then
-            fail "$manager does not sign root in: use another account"
+            advise "$manager does not sign root in: use another account"
           fi
 
           [ -n "$LOGIN_SESSION" ] || exit 0
           case $manager in
             lightdm) ;;
             sddm) LOGIN_SESSION=${LOGIN_SESSION%.desktop} ;;
-            *) fail "session has no effect with ${manager:-a console login}, only with LightDM and SDDM" ;;
+            *) advise "session has no effect with ${manager:-a console login}, only with LightDM and SDDM" ;;
           esac
           names=$(ls /usr/share/xsessions /usr/share/wayland-sessions /usr/share/lightdm/sessions \
             /usr/local/share/xsessions /usr/local/share/wayland-sessions 2>/dev/null | sed -n 's/\.desktop$//p' | sort -u)
           echo "$names" | grep -qxF -e "$LOGIN_SESSION" ||
-            fail "the session $LOGIN_SESSION is not installed, so nobody will be signed in; installed: $(echo ${names:-none})"
+            advise "the session $LOGIN_SESSION is not installed, so nobody will be signed in; installed: $(echo ${names:-none})"

@@ -43,8 +43,7 @@ tasks:
           for name in "$BROWSER" "$BROWSER-browser" "$BROWSER-esr" "${BROWSER%-browser}" "${BROWSER%-esr}"; do
             command -v "$name" && exit
           done
-          echo "$BROWSER is not installed, so no page will appear: check browser and package" >&2
-          exit 1
+          echo "preflight-missing: $BROWSER is not installed, so no page will appear: check browser and package" >&2
 
   # A later task may create it.
   - name: Look for the account
@@ -58,8 +57,7 @@ tasks:
         - -c
         - |
           id -u -- "$ACCOUNT" 2>/dev/null && exit
-          echo "there is no account $ACCOUNT: unless a task creates it, check username" >&2
-          exit 1
+          echo "preflight-missing: there is no account $ACCOUNT: unless a task creates it, check username" >&2
 
   # A later task may write it.
   - name: Look for the page
@@ -73,8 +71,7 @@ tasks:
         - -c
         - |
           [ ! -e "$PAGE" ] || exit 0
-          echo "there is no file $PAGE, so the browser will show an error: check url" >&2
-          exit 1
+          echo "preflight-missing: there is no file $PAGE, so the browser will show an error: check url" >&2
 
   - name: Check that the running browser can be replaced
     when: restart
@@ -129,8 +126,7 @@ tasks:
             pkill -$signal -P "$(echo $running | tr ' ' ,)"
             sleep 1
           done
-          echo "the browser did not exit: restart the machine" >&2
-          exit 1
+          echo "preflight-missing: the browser did not exit: restart the machine" >&2
         - sh
         - guard
       # Only an apply fails, because a check has not installed the package.

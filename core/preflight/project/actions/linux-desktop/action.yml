@@ -109,10 +109,11 @@ tasks:
 
   # The desktop may be installed later, or started in a way that cannot be detected.
   - name: Check that there is one
+    when: found.stdout == 'none'
+    read_only: true
     ignore_errors: true
-    assert:
-      that: found.stdout != 'none'
-      fail_msg: no desktop is installed, so nothing will appear on the screen
+    shell:
+      script: 'echo "preflight-missing: no desktop is installed, so nothing will appear on the screen" >&2'
 
   - name: Look for the chosen desktop
     when: desktop != ''
@@ -127,8 +128,7 @@ tasks:
         - -c
         - |
           command -v "$PROGRAM" && exit
-          echo "$PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
-          exit 1
+          echo "preflight-missing: $PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
 
   - name: Install the display tools
     when:
@@ -152,8 +152,7 @@ tasks:
         - -c
         - |
           command -v unclutter-xfixes || command -v unclutter && exit
-          echo "neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
-          exit 1
+          echo "preflight-missing: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
 
   - name: Write the session script
     file: {dest: /etc/preflight/session.sh, src: session.sh}
