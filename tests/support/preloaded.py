@@ -31,6 +31,8 @@ HEADLESS = str(Path(sys.executable).with_name("preflight"))
 AT_START = ("LANG", "LC_", "PYTHON")
 """Prefixes of the environment variables that Python reads only at startup."""
 
+_exit_code: int | str | None = None
+
 
 class PreloadedProcess:
     """A forked ``preflight`` command with the interface of ``subprocess.Popen``."""
@@ -178,8 +180,35 @@ def _load() -> None:
         for module in walk_packages(import_module(package).__path__, f"{package}."):
             with suppress(AssertionError, ImportError):  # Windows-only modules
                 import_module(module.name)
+    _warm_up()
     gc.collect()
     gc.freeze()
+
+
+def _warm_up() -> None:
+    """Do once what libraries would do on their first use in each command."""
+    from msgspec.json import Decoder
+
+    from preflight.events import AnyEvent
+    from preflight.project.playbook.raw import RawAction, RawPlaybook, RawTask
+
+    import_module("jsonschema")
+    for kind in (AnyEvent, RawAction, RawPlaybook, RawTask):
+        Decoder(kind)  # msgspec caches the evaluated annotations
+
+
+def _skip_teardown() -> None:
+    """Exit without freeing the preloaded modules, which is half of a short command's time.
+
+    Threads and the other exit handlers have finished by now. After a crash, or if a stream cannot
+    be flushed, Python exits in its usual way.
+    """
+    if isinstance(_exit_code, int):
+        gc.collect()  # reports leaked files and sockets
+        with suppress(OSError, ValueError):
+            sys.stdout.flush()
+            sys.stderr.flush()
+            os._exit(_exit_code)
 
 
 def _reap(*_: object) -> None:
@@ -228,9 +257,14 @@ def _start_command(control: socket.socket, streams: list[int]) -> None:
 
 
 if __name__ == "__main__":
+    atexit.register(_skip_teardown)  # registered first, so it runs last
     _load()
     _control, *_streams = _serve(socket.socket(fileno=int(sys.argv[1])))
     _start_command(socket.socket(fileno=_control), _streams)
     from preflight_tui.__main__ import main_headless
 
-    main_headless()
+    try:
+        main_headless()
+    except SystemExit as _exit:
+        _exit_code = _exit.code
+        raise

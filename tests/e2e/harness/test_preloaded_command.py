@@ -39,3 +39,18 @@ def test_signal_is_reported_as_a_negative_exit_code(tmp_path: Path) -> None:
         assert command.poll() is None
         command.kill()
         assert command.wait() == -signal.SIGKILL
+
+
+def test_exit_handlers_run_and_leaks_are_reported(tmp_path: Path) -> None:
+    first = """
+import atexit
+atexit.register(print, "goodbye")
+def leak():
+    cycle = [open("leaked", "w")]
+    cycle.append(cycle)
+atexit.register(leak)
+"""
+    with PreloadedProcess(["--version"], tmp_path, environment(tmp_path), first=first) as command:
+        out, err = command.communicate()
+    assert out.endswith(b"goodbye\n")
+    assert b"ResourceWarning: unclosed file" in err
