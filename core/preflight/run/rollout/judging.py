@@ -13,11 +13,7 @@ from preflight.run.rollout.proof import Proof
 from preflight.system.listing import first_few
 
 _MAX_LISTED = 3
-_ENDINGS = {
-    "unreachable": "was unreachable",
-    "refused": "was refused",
-    "cancelled": "was cancelled",
-}
+_ENDINGS = {status: f"was {status}" for status in ("unreachable", "refused", "cancelled")}
 _JUDGEMENTS: dict[State, Judgement] = {
     State.OFFLINE: "inconclusive",
     State.UNCHANGED: "inconclusive",
@@ -37,6 +33,7 @@ class Judge:
         self._announce = announce
         self._next_run = "a new check --save" if is_reviewed else "the same apply"
         self._accepted: set[Member] = set()  # the operator has vouched for their unknown health
+        self._unfinished: set[Member] = set()  # leaving them out would leave them half changed
 
     def rule(self, member: Member, state: State, reason: str = "") -> None:
         self._members.move(member, state)
@@ -56,6 +53,7 @@ class Judge:
         elif not member.is_changed or status == "refused":
             self.rule(member, State.UNCHANGED, ending or "needed no change")
         elif ending:
+            self._unfinished.add(member)
             self.rule(member, State.FAILED, ending)
         elif member.health and member.is_unwell:
             self._rule_unwell(member, member.health)
@@ -104,7 +102,7 @@ class Judge:
         return reason + self._way_around(holders)
 
     def _way_around(self, members: Collection[Member]) -> str:
-        if not self._members.count(*WAITING, *IN_ROUND):  # nobody is left to go on with
+        if self._unfinished.intersection(members) or not self._members.count(*WAITING, *IN_ROUND):
             return ""
         others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
         return f"; if the change is not the cause, add -t {others} to {self._next_run}"
