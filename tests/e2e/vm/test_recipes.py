@@ -26,7 +26,7 @@ ACCESS_POINT = f"""
     ip -n router address add 10.0.3.1/24 dev wlan1
     printf '%s\\n' 'network={{' 'ssid="Museum Staff"' mode=2 frequency=2412 key_mgmt=WPA-PSK \
         proto=RSN pairwise=CCMP 'psk="{PASSWORD}"' '}}' >/root/router.conf
-    ip netns exec router wpa_supplicant -B -i wlan1 -c /root/router.conf
+    ip netns exec router wpa_supplicant -B -i wlan1 -c /root/router.conf -P /run/router.pid
     ip netns exec router dnsmasq --port=0 --no-ping --dhcp-range=10.0.3.7,10.0.3.7
 """
 
@@ -67,6 +67,13 @@ def execute(project, *args):
     return outcome.out
 
 
+def follow_retry(project, code):
+    with RunningCommand(project.folder, ["retry"]) as command:
+        outcome = command.end()
+    assert outcome.code == code, outcome.out + outcome.err
+    return outcome.out
+
+
 def use_network_manager(machine):
     """Get an address by DHCP. The desktop and its sound would only slow down each boot."""
     machine.run("""
@@ -89,10 +96,18 @@ def addresses(machine, interface):
     return machine.run(f"ip -4 -brief address show {interface}").split()[2:]
 
 
+def start_trial(machine, project, *flags):
+    """Apply as if the inventory held the interface's own address, and not a forwarded one."""
+    machine.run("ip address replace 127.0.0.1/32 dev eth0")
+    output = project.run("apply", *flags, code=1)
+    assert "ON TRIAL" in output
+    return output
+
+
 def assert_wrong_address_is_undone(machine, project, former):
     since = machine.run("date +@%s")
     project.write(*recipe("Address", undo_after=5))
-    project.run("apply", "-e", f"ip={WRONG}", code=1)
+    start_trial(machine, project, "-e", f"ip={WRONG}")
     machine.forward_to(former)
     machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
     journal = machine.run(f"journalctl -u network-trial-eth0 --since {since}")
@@ -110,7 +125,7 @@ def test_an_address_stays_only_after_a_second_apply(machine, project):
 
     def try_right_address():
         project.write(*recipe("Address"))
-        assert "ON TRIAL" in project.run("apply", code=1)
+        start_trial(machine, project)
         with RunningCommand(project.folder, ["status", "--exit-code"]) as status:
             assert status.end().code in (1, 4)
         machine.forward_to(RIGHT)
@@ -122,7 +137,7 @@ def test_an_address_stays_only_after_a_second_apply(machine, project):
     assert addresses(machine, "eth0") == [f"{LEASED}/24"]
 
     try_right_address()
-    project.converge(*recipe("Address"))
+    follow_retry(project, code=0)
     machine.run("[ ! -e /run/network-trial-eth0 ]")
     machine.cut_power()
     assert addresses(machine, "eth0") == [f"{RIGHT}/24"]
@@ -152,14 +167,40 @@ def test_the_same_address_takes_one_apply_and_needs_a_gateway_that_answers(machi
     assert machine.run("nmcli -g IP4.GATEWAY device show eth0") == ROUTER
 
     project.write(*recipe("Address"))
-    assert "The last trial was undone" in project.run("apply", "-e", f"ip={RIGHT}", code=1)
+    assert "The last trial was undone" in start_trial(machine, project, "-e", f"ip={RIGHT}")
     machine.forward_to(RIGHT)
     wait_for_trial(machine, "eth0")
-    assert "ON TRIAL" in project.run("apply", code=1)  # going back replaces the trial
+    start_trial(machine, project)  # going back replaces the trial
     machine.forward_to(LEASED)
     wait_for_trial(machine, "eth0")
     project.run("check", "--exit-code", code=4)
     project.converge(*recipe("Address"))
+
+
+def test_one_apply_is_enough_wherever_the_controller_gets_through(machine, project):
+    use_network_manager(machine)
+    machine.run("ip address add 127.0.0.1/32 dev eth0")
+    project.write(*recipe("Address", address=""))  # DHCP gives the same address
+    project.run("check", "--save", "review.json")
+    project.run("apply", "--reviewed", "review.json", "--waves", "1,rest")
+
+    configure(project, vars={"ip": RIGHT})
+    project.write(*recipe("Address"))
+    with project.start("apply", "--waves", "1,rest") as command:
+        machine.wait_for(f"grep {RIGHT} /etc/network-trial/eth0")
+        machine.forward_to(RIGHT)  # like a host name that follows
+        outcome = command.end()
+    assert outcome.code == 0, outcome.out + outcome.err
+    assert "connection was lost" in outcome.out
+    project.run("check", "--exit-code")  # the ignored failure leaves the machine unchecked
+    with RunningCommand(project.folder, ["status", "--exit-code"]) as status:
+        assert status.end().code == 0
+
+    project.write(*recipe("Address", address=f"{WRONG}/24", gateway="none", undo_after=5))
+    assert "no apply got through" in project.run("apply", code=1)
+    assert addresses(machine, "eth0") == [f"{RIGHT}/24"]
+    machine.run(f"grep {RIGHT} /etc/NetworkManager/system-connections/preflight-eth0.*")
+    assert "Next: preflight apply" in follow_retry(project, code=3)
 
 
 def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
@@ -180,7 +221,7 @@ def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
 
     project.write(*recipe("Address", gateway="none"))
     project.run("apply", "-e", f"ip={LEASED}")
-    assert "ON TRIAL" in project.run("apply", "-e", f"ip={ROUTER}", code=1)
+    start_trial(machine, project, "-e", f"ip={ROUTER}")
     machine.forward_to(LEASED)
     machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
     assert "right and free" in machine.run("cat /etc/network-trial/eth0.undone")
@@ -200,6 +241,15 @@ def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
     output += project.run("apply", "-v", code=1)
     assert machine.run(copies) == "root:600"
     machine.wait_for("[ ! -e /run/network-trial-wlan0 ]")
+    assert addresses(machine, "wlan0") == ["10.0.3.7/24"]
+
+    machine.run("""
+        kill $(cat /run/router.pid)
+        while [ -e /run/router.pid ]; do sleep 0.2; done
+        sed -i 's/^psk=.*/psk="not the password"/' /root/router.conf
+        ip netns exec router wpa_supplicant -B -i wlan1 -c /root/router.conf
+    """)
+    output += project.run("apply", "--waves", "1,rest")
     assert addresses(machine, "wlan0") == ["10.0.3.7/24"]
     assert "rosebud" not in output + machine.run("journalctl")
 

@@ -8,7 +8,7 @@ inputs:
   dns: {default: [], description: a list of name servers}
   ssid: {type: string, default: "", description: the name of the Wi-Fi network}
   password: {type: string, default: "", description: "its WPA password, from a secret"}
-  undo_after: {type: int, default: 300, description: the seconds that are left for the second apply}
+  undo_after: {type: int, default: 300, description: the seconds that the controller has to get through again}
 
 tasks:
   # NetworkManager would skip a malformed value, and carry on without it.
@@ -48,12 +48,12 @@ tasks:
       mode: "0600"
       show_diff: "{{ ssid == '' }}"
 
-  # Fails if the trial needs a second apply, so that the machine does not count as up to date.
-  - name: Try the settings, and keep them
+  # Fails if the inventory needs the new address, so that the machine does not count as up to date.
+  - name: Try the settings
     shell:
       cmd: /usr/local/sbin/network-trial
-      args: [apply, "{{ interface }}", "{{ undo_after }}"]
-      unless:
+      args: [try, "{{ interface }}", "{{ undo_after }}", "{{ (target.address or target.name) if target.transport == 'ssh' else '' }}"]
+      unless: &is_kept
         - sh
         - -c
         - |
@@ -61,3 +61,23 @@ tasks:
             [ "$(nmcli -g GENERAL.CONNECTION device show "$0")" = "preflight-$0" ] &&
             cmp -s "/etc/network-trial/$0" "/etc/NetworkManager/system-connections/preflight-$0.nmconnection" || exit 1
         - "{{ interface }}"
+
+  # `retries` does not repeat a command that lost its connection, so waiting takes two tasks.
+  - name: Wait for the switch, which may drop the connection
+    read_only: true
+    ignore_errors: true
+    shell: &wait
+      args: ["/run/network-trial-{{ interface }}"]
+      script: while [ -e "$1" ] && [ ! -e "$1/active" ] && [ ! -e "$1/deferred" ]; do sleep 0.5; done
+
+  - name: Reconnect at the inventory's address
+    read_only: true
+    retries: 7
+    timeout: 150s # leaves time to correct the inventory
+    shell: *wait
+
+  - name: Keep the settings
+    shell:
+      cmd: /usr/local/sbin/network-trial
+      args: [keep, "{{ interface }}"]
+      unless: *is_kept

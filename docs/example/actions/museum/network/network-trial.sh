@@ -1,12 +1,12 @@
 #!/bin/sh
 # Changes an interface's NetworkManager profile without locking you out.
 #
-#   network-trial try INTERFACE SECONDS   switch, and switch back SECONDS later
-#   network-trial keep INTERFACE          make the switch permanent
-#   network-trial apply INTERFACE SECONDS try, unless these settings are in use, and then keep
+#   network-trial try INTERFACE SECONDS HOST   switch in the background, and back SECONDS later
+#   network-trial keep INTERFACE               make the switch permanent
 #
-# A switch that may take away the interface's address waits until this SSH connection has ended.
 # "keep" must be called after the switch, which proves that the controller still gets through.
+# HOST is the machine's address in the inventory, or empty in a local run. If this run cannot give
+# that proof, "try" fails, and the switch waits until the SSH connection has ended.
 #
 # The profile on trial lies in /run, where it hides the one with the same UUID in /etc. Only "keep"
 # writes to /etc, so a power cut ends a trial too.
@@ -22,7 +22,7 @@ reason=$wanted.undone # why the trial ended; written in advance, in case the pow
 trial=/run/$unit      # systemd removes this folder with the unit. Its files:
 #   profile    the settings on trial
 #   previous   the UUID of the connection to return to
-#   deferred   the length of the trial, for as long as the switch waits for the run to end
+#   deferred   exists while the switch waits for the run to end
 #   active     exists once the settings work
 
 fail() { echo "$1" >&2; exit 1; }
@@ -51,9 +51,13 @@ is_in_use() {
   if [ -e "$trial" ]; then cmp -s "$wanted" "$trial/profile"; else is_kept_and_active; fi
 }
 
-may_lose_address() {
+needs_second_apply() {
   addresses=$(ip -4 -oneline address show dev "$interface")
-  case $addresses in "" | *" $(static 1)/"*) return 1 ;; esac
+  case $addresses in
+    "" | *" $(static 1)/"*) false ;;  # no address is lost
+    *" $1/"*) [ -n "$(static 1)" ] ;; # the inventory's is lost, unless DHCP gives it again
+    *) [ -z "$1" ] ;;                 # a local run would not notice a lock-out
+  esac
 }
 
 # Asks by ARP, because some routers ignore a ping.
@@ -70,10 +74,6 @@ answers() {
 note() { echo "$1" >"$reason"; sync "$reason"; }
 
 give_up() { note "$1"; fail "$1"; }
-
-await_switch() {
-  while [ -e "$trial" ] && [ ! -e "$trial/active" ] && [ ! -e "$trial/deferred" ]; do sleep 0.5; done
-}
 
 end_without_undo() {
   while [ "$(systemctl show --value --property LoadState "$unit")" = loaded ]; do
@@ -92,11 +92,8 @@ undo() {
 }
 
 case $1 in
-  apply)
-    is_in_use || "$0" try "$interface" "$3"
-    exec "$0" keep "$interface"
-    ;;
   try)
+    if [ ! -e "$trial/deferred" ] && is_in_use; then exit; fi
     state=$(nmcli -g GENERAL.STATE device show "$interface")
     case $state in
       *unmanaged*) fail "NetworkManager does not manage $interface: see nmcli device" ;;
@@ -106,28 +103,30 @@ case $1 in
     # A trial that replaces another returns to the connection from before both.
     previous=$(cat "$trial/previous" 2>/dev/null) ||
       previous=$(nmcli -g UUID,DEVICE connection show --active | sed -n "s/:$interface\$//p")
-    connection=$(ssh_process)
     end_without_undo
     install -D -m 600 "$wanted" "$trial/profile"
     echo "$previous" >"$trial/previous"
-    if may_lose_address; then echo "$3" >"$trial/deferred"; fi
+    awaited=$$
+    if needs_second_apply "$4"; then
+      touch "$trial/deferred"
+      awaited=$(ssh_process)
+    fi
     systemd-run --quiet --collect --unit "$unit" --property "RuntimeDirectory=$unit" \
-      "$0" switch "$interface" "$3" "$connection" || { rm -r "$trial"; exit 1; }
-    flock --unlock 9
-    await_switch
+      "$0" switch "$interface" "$3" "$awaited" || { rm -r "$trial"; exit 1; }
+    [ ! -e "$trial/deferred" ] ||
+      fail "ON TRIAL: $interface switches when this run ends. Put the new address into the inventory and apply again within $3 s, or the change is undone"
     ;;
   switch)
     trap undo EXIT
     trap 'give_up "it was stopped, or the machine restarted"' TERM
     note "the machine restarted"
-    if [ -e "$trial/deferred" ]; then
-      if [ -n "$4" ]; then
-        while [ -d "/proc/$4" ]; do sleep 0.2; done
-      else
-        sleep 30 # another kind of connection, whose end cannot be seen
-      fi
-      rm "$trial/deferred"
+    if [ -n "$4" ]; then
+      while [ -d "/proc/$4" ]; do sleep 0.2; done
+      sleep 3 # for the result of "try" to reach the controller
+    else
+      sleep 30 # another kind of connection, whose end cannot be seen
     fi
+    rm -f "$trial/deferred"
     install -D -m 600 "$trial/profile" "$on_trial"
     nmcli connection reload
     # By file name, so that an invalid profile fails instead of bringing up the one in /etc.
@@ -137,11 +136,9 @@ case $1 in
     [ -z "$gateway" ] || answers "$gateway" || give_up "the gateway $gateway did not answer"
     touch "$trial/active"
     sleep "$3"
-    give_up "no apply kept it within $3 s"
+    give_up "no apply got through within $3 s"
     ;;
   keep)
-    [ ! -e "$trial/deferred" ] ||
-      fail "ON TRIAL: $interface switches when this run ends. Apply again within $(cat "$trial/deferred") s, at the new address, or the change is undone"
     lock
     if [ -e "$trial/active" ]; then
       cp "$trial/profile" "$kept~" # NetworkManager ignores this name
@@ -154,6 +151,7 @@ case $1 in
     elif [ -e "$trial" ]; then
       fail "$interface is still switching: apply again in a moment"
     elif ! is_kept_and_active; then
+      rm -f "$wanted" # so that a retry, which would skip "try", asks for an apply
       fail "the trial was undone: $(cat "$reason")"
     fi
     rm -f "$reason"
