@@ -221,7 +221,11 @@ def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
 
     project.write(*recipe("Address", gateway="none"))
     project.run("apply", "-e", f"ip={LEASED}")
-    start_trial(machine, project, "-e", f"ip={ROUTER}")
+    hosts = [{"name": name, **connection(machine)} for name in ("vm", "next")]
+    configure(project, inventory={"hosts": hosts})
+    report = start_trial(machine, project, "-e", f"ip={ROUTER}", "--waves", "1,rest")
+    assert "untouched: next" in report
+    assert "!vm" not in report
     machine.forward_to(LEASED)
     machine.wait_for("[ ! -e /run/network-trial-eth0 ]")
     assert "right and free" in machine.run("cat /etc/network-trial/eth0.undone")

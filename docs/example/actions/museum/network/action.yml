@@ -70,7 +70,7 @@ tasks:
       args: ["/run/network-trial-{{ interface }}"]
       script: while [ -e "$1" ] && [ ! -e "$1/active" ] && [ ! -e "$1/deferred" ]; do sleep 0.5; done
 
-  - name: Reconnect at the inventory's address
+  - name: Reconnect (if this fails, correct the inventory and apply again at once)
     read_only: true
     retries: 7
     timeout: 150s # leaves time to correct the inventory
