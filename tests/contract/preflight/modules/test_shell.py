@@ -97,6 +97,11 @@ async def test_exit_127_is_not_mistaken_for_missing_executable(bench: Workbench)
         await bench.apply("shell", cmd="sh", args=["-c", "echo mine >&2; exit 127"])
 
 
+async def test_a_typo_is_named_although_its_pipeline_complains_later(bench: Workbench) -> None:
+    with pytest.raises(ModuleError, match=r"grpe: (command )?not found"):
+        await bench.apply("shell", script="(yes || echo cannot write >&2) | grpe x")
+
+
 async def test_crlf_script_is_not_mistaken_for_missing_executable(
     bench: Workbench,
 ) -> None:
