@@ -31,6 +31,7 @@ class Standing(msgspec.Struct, frozen=True):
     broken_at: str = ""  # when one broke the target, unless the record decides that
     passed_at: str = ""  # when one last left it healthy
     halts: tuple[Halt, ...] = ()  # of other controllers
+    restarts: tuple[str, ...] = ()  # the handlers that broke it, for a change made earlier
 
 
 HaltedChanges: TypeAlias = Callable[[list[str], list[Halt]], Awaitable[dict[str, set[str]]]]

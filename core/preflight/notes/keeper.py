@@ -96,7 +96,12 @@ class NoteKeeper:
         note, is_newer = self._note, self._is_newer_than_halt()
         is_recorded = note.broken_by in self._settings.known_runs and not is_newer
         halts = tuple(halt for halt in note.halts if halt.run.id not in self._settings.known_runs)
-        return Standing(is_newer, "" if is_recorded else note.broken_at, note.passed_at, halts)
+        ran = {task for task, run in note.changed_by.items() if run == note.broken_by}
+        handlers = self._settings.handlers
+        restarts = tuple(key for key in handlers if key in ran and ran.isdisjoint(handlers[key]))
+        if is_recorded:
+            return Standing(is_newer, "", note.passed_at, halts)
+        return Standing(is_newer, note.broken_at, note.passed_at, halts, restarts)
 
     def overtaken_tasks(self) -> dict[str, str]:
         """Map the tasks that another checkout has applied since the retried run to its run."""

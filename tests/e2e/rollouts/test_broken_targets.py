@@ -189,8 +189,22 @@ def test_a_fresh_checkout_runs_a_restart_that_failed(site):
     for name, script, code in [("Typo", "false", 1), ("Restart", "printf {{ screen }} >>log", 0)]:
         site.configure({"name": name, **sh(script), "on_change": ["Show"]}, style="new")
         site.forget()
-        site.apply("--processes", "2", code=code)
+        output = site.apply("--processes", "2", code=code)
+        assert ("use apply instead of retry" in output) == bool(code)
     assert site.read("log") == "abc"
+
+
+def test_a_restart_that_is_due_everywhere_takes_no_second_screen_in_fresh_checkouts(site):
+    restart = {**sh("cp {{ screen }} {{ screen }}.live"), "on_change": ["Show"], "tags": "restart"}
+    health = [sh("! grep -qs bad {{ screen }}.live")]
+    site.playbook(SHOW, restart, health=health, vars={"style": "bad"}, rollout={"waves": 1})
+    site.apply("--skip-tags", "restart")
+    for _ in range(2):
+        site.forget()
+        site.apply(code=1)
+    assert [path.name for path in site.folder.glob("*.live")] == ["a.live"]
+    site.forget()
+    site.apply("-e", "style=new")
 
 
 def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(site):

@@ -118,7 +118,7 @@ class Rollout:
         if is_all_at_once(self._plan):
             noted.clear()
         for name in still_broken(noted):
-            members[name].is_resumed |= members[name].state is State.QUEUED
+            members[name].is_resumed = True
         if self._halted_changes:
             blamed = await self._halted_changes([m.name for m in self._absent()], open_halts(noted))
             self._proof.absent = {members[name]: tasks for name, tasks in blamed.items()}

@@ -111,7 +111,8 @@ class Proof:
         for member in self._members:
             got = member.findings.needs if member.state is State.PASSED else []
             versions = self._all_versions([*member.findings.has, *got])
-            for key in (*versions, *member.findings.done):
+            restarts = member.findings.noted.restarts if member.is_resumed else ()
+            for key in (*versions, *member.findings.done, *restarts):
                 holders[key].append(member)
         needs = {
             (version, member.check_keys, change.only_deletes)

@@ -33,6 +33,8 @@ _SETTINGS: dict[str, Callable[[float], list[str]]] = {
     "max_message_bytes": lambda size: [str(size)],
 }
 
+_EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
+
 
 class Invocation(NamedTuple):
     """How a run was started, from the folder ``cwd``. ``mask`` hides the run's secrets."""
@@ -46,6 +48,7 @@ class Invocation(NamedTuple):
 class Step(NamedTuple):
     label: str
     command: str
+    caveat: str = ""
 
 
 def next_step(results: Results, end: RunFinished, invocation: Invocation | None) -> Step | None:
@@ -121,7 +124,15 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
     ):
         label = f"{label}, with more time"  # a retry would inherit the limit
         variables += ["--timeout", f"{max(60, 2 * limit):.0f}s"]
-    return Step(label, typed(["retry", end.run_id, *variables]))
+    caveat = _EARLIER_EDIT if not review and _failed_after_a_change(results) else ""
+    return Step(label, typed(["retry", end.run_id, *variables]), caveat)
+
+
+def _failed_after_a_change(results: Results) -> bool:
+    """The fault may then be in what an earlier task has installed, which a retry leaves out."""
+    failed = set(results.outcomes().get("failed", ()))
+    groups = results.differences.groups()
+    return any(group.is_change and not failed.isdisjoint(group.targets) for group in groups)
 
 
 def _left_out(retry: Retry) -> set[str]:

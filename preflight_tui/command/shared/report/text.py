@@ -57,6 +57,8 @@ def report_lines(
         closing += layout.wrap(uploads, indent="")
     step = next_step(results, end, invocation)
     advice: list[Parts] = [[(f"{step.label}: ", ""), (step.command, "command")]] if step else []
+    if step and step.caveat:
+        advice[:0] = layout.wrap(step.caveat, "muted", indent="")
 
     if results.is_command:
         changed = []
