@@ -149,12 +149,16 @@ class ModuleError(PreflightError):
         self.obstacle = obstacle
 
 
-class EmptySourceError(ModuleError):
-    """The folder or archive that a task's params call ``source`` has no files."""
+class SourceError(ModuleError):
+    """The file or folder that a task's params call ``source`` lacks its content."""
 
     def __init__(self, message: str, source: str) -> None:
         super().__init__(message)
         self.source = source
+
+
+class EmptySourceError(SourceError):
+    """A source has no files."""
 
 
 class NotStartedError(ModuleError):

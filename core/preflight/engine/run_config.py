@@ -105,7 +105,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
                 self.settings.bandwidth_limit,
                 checksum=checksum,
                 estimates=self.estimates_uploads,
-                makes_executable=self.review is None or self.review.oldest_format.new_programs,
+                has_old_review=not (self.review is None or self.review.oldest_format.new_programs),
             ),
             make_target=make_target,
             open_modules=open_modules,

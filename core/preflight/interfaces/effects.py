@@ -23,11 +23,14 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Generic, Literal, NamedTuple, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Generic, Literal, NamedTuple, TypeVar
 
 from preflight.interfaces.resources import Resource, normal_path, path_resource
 from preflight.project.nested import texts_in
+
+if TYPE_CHECKING:
+    from preflight.project.playbook.model import TaskSpec
 
 K = TypeVar("K")
 
@@ -101,6 +104,16 @@ class GuardPath(NamedTuple):
     destination: object
 
 
+class Planned(NamedTuple):
+    """A task of the playbook. ``is_enabled`` evaluates its conditions, and may raise."""
+
+    spec: TaskSpec
+    is_enabled: Callable[[TaskSpec], bool]
+
+    def mark(self, effects: Effects) -> Effects:
+        return effects._replace(task=self)
+
+
 class Effects(NamedTuple):
     """Everything that one task or loop item does."""
 
@@ -117,6 +130,8 @@ class Effects(NamedTuple):
     """Whether it manages only some lines of its file, which any other write to that may undo."""
     only_adds: bool = False
     """Whether its change can alter nothing that exists, even if that appeared after the check."""
+    task: Planned | None = None
+    """Whose effects these are. Only ``TaskContext.planned_effects`` sets it."""
 
     @property
     def changes(self) -> list[Touch]:

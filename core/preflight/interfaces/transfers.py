@@ -73,7 +73,7 @@ class Transfers:
     """The transfer settings of a run, shared by all targets of a process.
 
     ``bytes_per_s`` is 0 for no limit. With ``checksum``, no digest of an earlier run is trusted.
-    ``makes_executable`` is off under a review that is too old to have shown that change.
+    With ``has_old_review``, copies plan the changes that a review from before 0.6.0 has shown.
     ``estimates`` is on in a check that an operator reads, which then works out :class:`Savings`.
     """
 
@@ -82,10 +82,10 @@ class Transfers:
         bytes_per_s: float = 0,
         *,
         checksum: bool = False,
-        makes_executable: bool = True,
+        has_old_review: bool = False,
         estimates: bool = False,
     ) -> None:
-        self.makes_executable = makes_executable
+        self.has_old_review = has_old_review
         self.checksum = checksum
         self.estimates = estimates
         self._bytes_per_s = bytes_per_s

@@ -70,7 +70,7 @@ from zipfile import ZipFile, ZipInfo
 import msgspec
 from msgspec import Meta
 
-from preflight.errors import ModuleError
+from preflight.errors import ModuleError, SourceError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
@@ -90,6 +90,7 @@ from preflight.modules.support.archives.reading import (
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.content import LFS_FIX, LFS_POINTER_SIZES
 from preflight.modules.support.effects import (
     claims_on,
     excludes,
@@ -99,6 +100,7 @@ from preflight.modules.support.effects import (
 )
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.folder_comparison import Comparison, inspect_folder, scan_dest
+from preflight.modules.support.folder_lfs import is_pointer_file
 from preflight.modules.support.folder_update import update_folder
 from preflight.modules.support.params import (
     Account,
@@ -387,6 +389,8 @@ async def _locate(params: ArchiveParams, ctx: TaskContext) -> Archive:
         with source_file("src", name, ctx) as path:
             status = packed.stat(path)
             sha256 = await run_in_thread(partial(file_digest, path))
+            if status.st_size in LFS_POINTER_SIZES and is_pointer_file(str(path), sha256):
+                raise SourceError(f"{name} is only a Git LFS pointer: {LFS_FIX}", name)
             listed = ListedFile(str(path), identity_of(status), sha256)
             return Archive(name, str(path), sha256, status.st_size, on_target=False, listed=listed)
     content = await remote_content(name, ctx)
@@ -543,8 +547,21 @@ def _goal(params: ArchiveParams, archive: Archive, index: Index) -> Goal:
             message = f"cannot unpack {archive.name}: {exc}"
             raise ModuleError(message, obstacle=archive.name) from exc
 
+    def is_pointer(name: str, _sha256: str) -> bool:
+        return index[name].is_pointer
+
     keep, build = keep_patterns(params.keep, params.dest), archive.name if params.build else ""
-    return Goal(params.dest, select, params.exclude, keep, params.delete, params.app, build)
+    return Goal(
+        params.dest,
+        select,
+        params.exclude,
+        keep,
+        params.delete,
+        params.app,
+        build,
+        archive.name,
+        is_pointer,
+    )
 
 
 def _trial(machine: Machine) -> Trial:

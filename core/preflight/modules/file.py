@@ -18,6 +18,9 @@ An existing file keeps its mode, owner and group unless you set them. A new file
 or 0755 if its source is executable. Set a `mode` if the source is private or
 [holds a secret](../secrets.md#files-with-a-secret-in-them).
 
+Without `mode`, a `#!` script or Linux program [becomes executable](sync.md#permissions) once its
+source is.
+
 As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
 
 A new file [in a home](directory.md#parents) belongs to that home's account.
@@ -40,6 +43,7 @@ import re
 from abc import abstractmethod
 from collections.abc import Iterator, Sequence
 from functools import partial
+from stat import S_IXUSR
 from typing import Literal
 
 import msgspec
@@ -51,16 +55,19 @@ from preflight.interfaces.module import Args, FileContent, FileForecast, Require
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import Savings
-from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule
+from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule, changed
 from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.modules.support.content import (
     LARGE_BYTES,
+    LFS_FIX,
     Content,
     Digest,
     content_at,
     content_of,
     display_content,
+    is_lfs_pointer,
+    lfs_error,
     put_content,
 )
 from preflight.modules.support.effects import (
@@ -97,7 +104,7 @@ from preflight.modules.support.params import (
     source_file,
     validate_access,
 )
-from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.permissions import Permissions, executable_mode
 from preflight.modules.support.target_files import (
     diff_leftover,
     has_leftover,
@@ -197,6 +204,19 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         return msgspec.structs.replace(content, is_begun=content.can_resume and has_leftover(state))
 
     @property
+    def is_program(self) -> bool:
+        """Whether its source decides that it should be executable, even if it exists."""
+        follows_source = self.permissions.mode is None and not self.params.create_only
+        return follows_source and self.content is not None and self.content.is_program
+
+    def cannot_run(self, state: PathState) -> bool:
+        return self.is_program and state.kind == "file" and not state.mode & S_IXUSR
+
+    @property
+    def is_pointer(self) -> bool:
+        return bool(self.params.src and self.content and is_lfs_pointer(self.content.data))
+
+    @property
     def has_private_source(self) -> bool:
         """Whether ordinary users cannot read the source, and no ``mode`` says that they may."""
         return self.content is not None and self.content.private and self.permissions.mode is None
@@ -245,6 +265,9 @@ class FileModule(StateModule[DesiredFile, PathState]):
         changes = file.permissions.diff(path, state, replaced=differs)
         if not (missing or differs):
             return Diff(changes=changes + diff_leftover(path, state))
+        is_real = differs and state.content != b"" and not is_lfs_pointer(state.content)
+        if is_real and file.is_pointer:
+            raise lfs_error(str(file.params.src), str(file.params.src), path)
         if not state.link:
             expect_writable(path, state)
         after = display_content(file.content or EMPTY)
@@ -293,6 +316,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         return []
 
     def _content_warnings(self, file: DesiredFile, state: PathState, ctx: TaskContext) -> list[str]:
+        if file.is_pointer:
+            return [f"{file.params.src} is only a Git LFS pointer: {LFS_FIX}"]
         if file.has_private_source and not (state.private or is_windows(ctx)):
             problem = f"the source of {file.path} is private, but every account can read the copy"
             return [f'{problem}: set mode: "0600", or "0644" if that is intended']
@@ -338,7 +363,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         guard = "" if file.params.ensure == "absent" else file.permissions.guard_script(ctx)
         sha256 = file.content.sha256 if file.content else None
         known = file.known_digest(ctx)
-        stat = bool(file.permissions) or sha256 is None
+        stat = bool(file.permissions) or sha256 is None or file.is_program
         return path_script(
             file.path,
             ctx,
@@ -359,11 +384,36 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             ctx.batch_hashes.append(file.path)
         state = self.parse(file, await ctx.exec(self.inspect_script(file, ctx), short=True))
         remember_digest(file.path, state.signature, state.sha256, ctx)
+        if file.cannot_run(state):
+            from preflight.modules.support.transfer.programs import file_may_become_executable
+
+            is_allowed = await file_may_become_executable(file.path, state, ctx)
+            state = msgspec.structs.replace(state, becomes_executable=is_allowed)
         if not _lacks_hash(file, state):
             return state
         digest = Digest()
         await ctx.get_file(file.path, into=digest)
         return msgspec.structs.replace(state, sha256=digest.hex())
+
+    def diff(self, file: DesiredFile, state: PathState) -> Diff:
+        diff = super().diff(file, state)
+        if not state.becomes_executable:
+            return diff
+        before, after = f"{state.mode:04o}", f"{executable_mode(state.mode):04o}"
+        changes = diff.changes + changed(f"{file.path} (mode)", before, after)
+        return msgspec.structs.replace(diff, changes=changes, reusable=False)
+
+    def unmet(self, file: DesiredFile, state: PathState) -> list[Change]:
+        """The task has not asked for an executable file, so the disk may refuse that."""
+        return super().diff(file, state).changes
+
+    def warnings(
+        self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
+    ) -> Sequence[str]:
+        warnings = list(super().warnings(file, state, diff, ctx))
+        if file.cannot_run(state) and not state.becomes_executable:
+            warnings.append(_not_executable_warning(file.path))
+        return warnings
 
     async def change(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
@@ -377,7 +427,12 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             except PreflightError as exc:
                 if not _REFUSED_CHMOD.search(exc.message):  # the task did not ask for that mode
                     raise
-        return await self._change(file, state, diff, file.permissions, ctx)
+        applied = await self._change(file, state, diff, file.permissions, ctx)
+        if state.becomes_executable:
+            path, mode = quote_path(file.path), executable_mode(state.mode)
+            if (await ctx.exec(f"chmod {mode:04o} {path}", short=True)).exit_code:
+                ctx.warn(_not_executable_warning(file.path))
+        return applied
 
     async def _change(
         self,
@@ -465,6 +520,11 @@ def _render_template(name: str, data: bytes, ctx: TaskContext) -> bytes:
         raise invalid(f"content_template {name} {encoding_message(exc)}, or use src") from exc
     except PreflightError as exc:
         raise PreflightError(exc.reason, f"content_template {name}: {exc.message}") from exc
+
+
+def _not_executable_warning(path: str) -> str:
+    problem = f"the source of {path} is executable, but this task cannot make the copy so"
+    return f"{problem}: run chmod +x there, or chmod -x in the source"
 
 
 def _lacks_hash(file: DesiredFile, state: PathState) -> bool:

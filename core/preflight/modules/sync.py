@@ -54,6 +54,7 @@ from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import excludes, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.folder_comparison import Comparison, inspect_folder, scan_dest
+from preflight.modules.support.folder_lfs import is_pointer_file
 from preflight.modules.support.folder_update import update_folder
 from preflight.modules.support.params import (
     Account,
@@ -220,8 +221,20 @@ class SyncModule(StateModule[SyncParams, SyncState]):
 
 def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
     keep = keep_patterns(params.keep, params.dest)
-    build = (params.src or params.remote_src or "") if params.build else ""
-    return Goal(params.dest, select, params.exclude, keep, params.delete, params.app, build)
+    origin = params.src or params.remote_src or ""
+    build = origin if params.build else ""
+    is_pointer = is_pointer_file if params.src else None
+    return Goal(
+        params.dest,
+        select,
+        params.exclude,
+        keep,
+        params.delete,
+        params.app,
+        build,
+        origin,
+        is_pointer,
+    )
 
 
 def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:

@@ -109,7 +109,8 @@ def plan(
             health_of_apply=checks if with_tasks else [],
             skipped_by_tag=skipped,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
-            needs_facts=_tasks_use_facts(running, playbook.plugins),
+            needs_facts=_tasks_use_facts(running, playbook.plugins)
+            or _spares_by_facts(running, tasks),
             own_facts=project.facts,
         )
 
@@ -140,6 +141,15 @@ def _tasks_use_facts(tasks: Sequence[TaskSpec], plugin_configs: object) -> bool:
     conditions += [text for task in tasks for text in task.result_conditions]
     from_files = any("content_template" in task.params for task in tasks)
     return from_files or any(map(_uses_facts, texts)) or any(map(_FACTS.search, conditions))
+
+
+def _spares_by_facts(running: Sequence[TaskSpec], tasks: Sequence[TaskSpec]) -> bool:
+    """Return whether a folder's copy needs facts to tell what skipped ``file`` tasks write."""
+    return any(task.module in ("sync", "archive") for task in running) and any(
+        _mentions_facts(str(task.when)) or any(map(_uses_facts, texts_in(task.params)))
+        for task in tasks
+        if task.module == "file" and task.action is None
+    )
 
 
 def _uses_facts(text: str) -> bool:

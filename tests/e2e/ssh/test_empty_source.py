@@ -5,6 +5,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from tests.support.folders import write_tree
 from tests.support.site import Site, sh
 from tests.support.sshd import accounts_skip_reason
 
@@ -34,3 +35,9 @@ def test_empty_source_after_a_change(servers, folder, transport, module, param, 
     for keys in ({}, {"for_each": [1]}):
         site.playbook(sh("true"), task | keys)
         assert "has no files" in site.run("check", "site.yml", code=code)
+    if (transport, module, param) == ("ssh", "sync", "src"):
+        pointer = f"version https://git-lfs.github.com/spec/v1\noid sha256:{0:064}\nsize 4\n"
+        write_tree(folder, {"empty/a": pointer.encode(), "films/a": b"film"})
+        for copy in task, {"file": {"src": "empty/a", "dest": f"{folder}/films/a"}}:
+            site.playbook(sh("true"), copy)
+            assert "git lfs pull" in site.run("check", "site.yml", code=1)

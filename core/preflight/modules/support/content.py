@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import hashlib
 import io
+import re
 import stat
 from functools import partial
 from pathlib import Path
@@ -12,7 +13,7 @@ from typing import BinaryIO, NamedTuple
 
 import msgspec
 
-from preflight.errors import ModuleError, PreflightError, Reason
+from preflight.errors import ModuleError, PreflightError, Reason, SourceError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import CONNECTION_LOST, Compressible, Part
@@ -34,6 +35,14 @@ from preflight.system.threads import run_in_thread
 LARGE_BYTES = 4 * 1024 * 1024
 """The size from which all uploads are staged, and digests on the target are remembered."""
 
+LFS_POINTER_SIZES = range(120, 1024)
+LFS_FIX = "run git lfs pull (with actions/checkout, set lfs: true)"
+
+_LFS_POINTER = (  # see docs/spec.md of git-lfs; a checkout may have converted the line ends
+    rb"version https://(git-lfs|hawser)\.github\.com/spec/v1\r?\n([a-z0-9.-]+ .*\n)*"
+    rb"oid sha256:[0-9a-f]{64}\r?\nsize \d+\s*"
+)
+_PROGRAM_STARTS = (b"#!", b"\x7fELF")
 _RESUMABLE_BYTES = 1024 * 1024
 
 
@@ -46,6 +55,7 @@ class Content(msgspec.Struct, frozen=True, kw_only=True):
     path: Path | None = None
     remote_path: str = ""  # a file on the target, used instead of data and path
     executable: bool = False  # its source file is
+    is_program: bool = False  # and that is no accident of its disk
     private: bool = False  # ordinary users cannot read its source file
     is_patched: bool = False  # it is worth building from its old version
     is_begun: bool = False  # an earlier run has staged a part
@@ -62,10 +72,14 @@ class Content(msgspec.Struct, frozen=True, kw_only=True):
         """Whether it is staged, at the latest once the connection has been lost."""
         return self.is_staged or (self.path is not None and self.size >= _RESUMABLE_BYTES)
 
-    def with_source_mode(self, mode: int) -> Content:
-        """Return a copy that describes a source file with this mode."""
+    def with_source_mode(self, mode: int, start: bytes | None = None) -> Content:
+        """Return a copy that describes a source file with this mode, and these first bytes."""
         executable, private = bool(mode & stat.S_IXUSR), is_private_mode(mode)
-        return msgspec.structs.replace(self, executable=executable, private=private)
+        can_run = (start or self.data or b"").startswith(_PROGRAM_STARTS)
+        is_program = executable and can_run and not mode & stat.S_IWOTH
+        return msgspec.structs.replace(
+            self, executable=executable, is_program=is_program, private=private
+        )
 
     def open(self) -> BinaryIO:
         """Open the content for reading. Raises ``OSError``."""
@@ -100,6 +114,19 @@ def content_of(data: bytes) -> Content:
 async def content_at(path: Path) -> Content:
     """Hash a file on the controller, loading it only if it is small. Raises ``OSError``."""
     return await run_in_thread(partial(_content_at, path))
+
+
+def is_lfs_pointer(data: bytes | None) -> bool:
+    """Return whether this is what a checkout without Git LFS has in place of a large file."""
+    if data is None or len(data) not in LFS_POINTER_SIZES or not data.startswith(b"version "):
+        return False
+    return re.fullmatch(_LFS_POINTER, data) is not None
+
+
+def lfs_error(source: str, name: str, path: str) -> SourceError:
+    """Return the error for the pointer ``name``, which is or comes from the task's ``source``."""
+    problem = f"{name} is only a Git LFS pointer, and would replace the real {path}"
+    return SourceError(f"{problem}: {LFS_FIX}", source)
 
 
 def display_content(content: Content | bytes) -> str:
@@ -196,9 +223,10 @@ def _content_at(path: Path) -> Content:
         raise OSError(errno.EINVAL, "is not a regular file")  # opening a FIFO would block
     with packed.open_file(path) as file:
         head = file.read(MAX_SHOWN_BYTES + 1) if status.st_size <= MAX_SHOWN_BYTES else None
+        start = head or file.read(max(map(len, _PROGRAM_STARTS)))
     if head is not None and len(head) <= MAX_SHOWN_BYTES:
         content = content_of(head)
     else:
         content = Content(sha256=file_digest(path), size=status.st_size, path=path)
     listed = ListedFile(str(path), identity_of(status), content.sha256)
-    return msgspec.structs.replace(content, listed=listed).with_source_mode(status.st_mode)
+    return msgspec.structs.replace(content, listed=listed).with_source_mode(status.st_mode, start)

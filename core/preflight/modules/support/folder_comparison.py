@@ -20,8 +20,10 @@ from preflight.modules.support.apps.stamps import stamped_files
 from preflight.modules.support.apps.warnings import build_warnings, saving_warning
 from preflight.modules.support.base import Diff
 from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.support.folder_lfs import check_pointers
 from preflight.modules.support.inspection import link_warnings
 from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.transfer.deletion import expect_more_than_placeholders
 from preflight.modules.support.transfer.delta.bases import (
     WORTHWHILE_BYTES,
     OldFiles,
@@ -33,7 +35,12 @@ from preflight.modules.support.transfer.folders import Commit
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.hashing import fill_digests
 from preflight.modules.support.transfer.links import fill_links
-from preflight.modules.support.transfer.other_tasks import managed_by_others, shared_folder_warnings
+from preflight.modules.support.transfer.other_tasks import (
+    managed_by_others,
+    overwrite_warnings,
+    shared_folder_warnings,
+    written_later,
+)
 from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
 from preflight.modules.support.transfer.programs import may_become_executable, not_executable
@@ -148,7 +155,9 @@ async def inspect_folder(
     installed = None
     if goal.app and goal.build:
         dest, installed = await _find_installed(goal, goal.app, dest, ctx)
+    dest.writable = dest.writable or _is_yet_to_be_prepared(goal, dest, ctx)
     found = await compare(goal, dest, permissions, installed, ctx)
+    await _check_source(found, ctx)
     if installed:
         for warning in build_warnings(
             goal, dest, goal.select(dest), installed, found.plan, permissions.owner
@@ -177,6 +186,24 @@ async def inspect_folder(
             "and their reader as owner, or run chmod o+rX in the source if that is intended"
         )
     return found
+
+
+def _is_yet_to_be_prepared(goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
+    """Return whether an earlier task of a dry run would create the folder, or set its access."""
+    folder = path_resource(goal.path)
+    places = [folder] if dest.exists else [folder, *containers(folder)]
+    is_prepared = any(change.path and change.resource in places for change in ctx.unapplied)
+    return is_prepared and not ctx.transfers.has_old_review
+
+
+async def _check_source(found: Comparison, ctx: TaskContext) -> None:
+    """Raise if the checkout lacks the real files, and warn of undoing another task."""
+    goal, dest, steps = found.goal, found.dest, found.plan.steps
+    if not ctx.transfers.has_old_review:
+        expect_more_than_placeholders(goal, dest, steps.removals)
+    await check_pointers(goal, dest, found.plan, ctx)
+    for warning in overwrite_warnings(goal, steps.moves.keys() & dest.entries.keys(), ctx):
+        ctx.warn(warning)
 
 
 def not_executable_warning(path: str, names: list[str]) -> str:
@@ -257,8 +284,12 @@ async def compare(
         plan.treat_as_build(
             owned.keys() - taken_over, unedited, is_recorded=installed == build.wanted
         )
+    overridden = written_later(goal, items, dest, permissions, ctx)
     for name, item in items.items():
-        plan.add(name, *item)
+        if name in overridden:
+            plan.leave_content(name, overridden[name])
+        else:
+            plan.add(name, *item)
     programs = not_executable(items, dest) if permissions.mode is None else []
     fixed = set[str]() if verifies else await may_become_executable(programs, goal, dest, ctx)
     for name in sorted(fixed):

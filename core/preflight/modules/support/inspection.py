@@ -191,6 +191,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     cannot_chmod: bool = False
     is_foreign: bool = False  # the same, whatever earlier tasks of a dry run would change
     cannot_chown: bool = False
+    becomes_executable: bool = False  # as its source is; the file module decides that
 
     @property
     def exists(self) -> bool:

@@ -59,6 +59,11 @@ def reserved_warning(path: str) -> str:
     return f"{problem}: set owner to that account, or to root if that is intended"
 
 
+def executable_mode(mode: int) -> int:
+    """Return the mode that lets those who can read a file run it."""
+    return mode | stat.S_IXUSR | (mode & 0o044) >> 2
+
+
 class Permissions(msgspec.Struct, frozen=True, kw_only=True):
     """Desired permissions; ``None`` leaves one unchanged. Owner and group are names or IDs."""
 

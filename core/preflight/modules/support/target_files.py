@@ -102,7 +102,7 @@ async def remote_content(path: str, ctx: TaskContext) -> Content:
     content = Content(
         sha256=state.sha256, size=size, remote_path=state.real_path, private=state.private
     )
-    return content if state.mode < 0 else content.with_source_mode(state.mode)
+    return content if state.mode < 0 else content.with_source_mode(state.mode, state.content)
 
 
 async def open_staging_beside(path: str, ctx: TaskContext) -> Tree:

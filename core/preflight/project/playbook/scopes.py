@@ -39,6 +39,12 @@ class Scopes:
             self._inner[action.key] = inner
         return self._inner[action.key]
 
+    def is_enabled(self, task: TaskSpec) -> bool:
+        """Evaluate the conditions of the enclosing actions and, without a loop, of the task."""
+        if not self.actions_enabled(task):
+            return False
+        return task.for_each is not None or evaluate_condition(task.when, self.of(task))
+
     def actions_enabled(self, task: TaskSpec) -> bool:
         """Return whether the conditions of all enclosing actions hold, outermost first.
 

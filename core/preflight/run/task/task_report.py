@@ -6,7 +6,7 @@ import os
 import time
 from collections.abc import Mapping
 
-from preflight.errors import EmptySourceError, PreflightError, Reason
+from preflight.errors import PreflightError, Reason, SourceError
 from preflight.events import Basis, Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
 from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.effects import Touch
@@ -102,7 +102,7 @@ class TaskReport:
 
     def is_caused_by_controller(self, exc: PreflightError) -> bool:
         """Return whether a failure is due to files that no task of this target can change."""
-        if not isinstance(exc, EmptySourceError) or self._scope.target.get("transport") == "local":
+        if not isinstance(exc, SourceError) or self._scope.target.get("transport") == "local":
             return False
         return any(exc.source in names for names in self._inputs.source_names().values())
 

@@ -22,7 +22,7 @@ from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
 from preflight.events import Status
-from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch, on_path
+from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Planned, Touch, on_path
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -77,9 +77,9 @@ def _planned_effects(context: TargetContext) -> list[Effects]:
     for spec in context.tasks:
         if not spec.reads:  # so that a check and an apply agree
             inputs = resolve_task(context, spec)
+            task = Planned(spec, Scopes(context.scope, context.results.get).is_enabled)
             with suppress(PreflightError):  # reported when that task runs
-                for _, args in inputs.items.runnable():
-                    effects.append(inputs.effects(args))
+                effects += (task.mark(inputs.effects(args)) for _, args in inputs.items.runnable())
     return effects
 
 

@@ -267,6 +267,18 @@ async def test_database_is_replaced_and_saved_together_with_its_journals(app):
     assert query(app.dest / "v.db", "select * from t") == b"[(1,)]\n"
 
 
+async def test_default_in_the_build_does_not_restart_the_app_again(app):
+    app.build({"settings": b"default"})
+    tasks = [
+        {"sync": {**app.task, "src": "build", "build": True}},
+        {"file": {"dest": f"{app.dest}/settings", "content": "own"}},
+    ]
+    for status in "changed", "ok":
+        results = await run_tasks(LocalTarget("here"), app.folder, *tasks)
+        assert [result.status for result in results] == [status, status]
+    assert (app.calls().count("hold"), app.saved.exists()) == (1, False)
+
+
 async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):
     app.build({"films/a": b"1", "settings": b"1", "old": b""})
     await app.deploy()

@@ -279,7 +279,7 @@ async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obst
     if obstacle == "other task":
         bench.change_context(planned_effects=lambda: [Effects(on_path("writes", str(program)))])
     elif obstacle == "old review":
-        bench.change_context(transfers=transfers.Transfers(makes_executable=False))
+        bench.change_context(transfers=transfers.Transfers(has_old_review=True))
     elif obstacle == "setuid":
         program.chmod(0o4640)
     else:

@@ -22,6 +22,7 @@ from typing import IO, NamedTuple, cast
 import msgspec
 
 from preflight.modules.support.archives.zip_streams import open_member
+from preflight.modules.support.content import is_lfs_pointer
 from preflight.modules.support.transfer.tree import MAX_DEPTH, Kind, parent_of, without_dots
 from preflight.sources.digest_cache import load_digests, save_digests
 from preflight.system import packed
@@ -63,6 +64,7 @@ class Member(NamedTuple):
     sha256: str = ""
     position: int = 0
     is_guessed: bool = False
+    is_pointer: bool = False  # of Git LFS
 
 
 Index = dict[str, Member]
@@ -108,7 +110,7 @@ def read_archive(path: Path, unpack: Unpack | None, encoding: str | None = None)
                 name, member = _checked_name(raw_name), header._replace(position=position)
                 if stream is not None:
                     wanted = unpack if header.size in sizes else None
-                    member = member._replace(sha256=_read_file(stream, wanted))
+                    member = _read_file(member, stream, wanted)
                 elif header.kind == "file":
                     member = latest.get(without_dots(_checked_name(header.link)))
                     if member is None or member.kind == "directory":
@@ -186,12 +188,14 @@ def _expect_unicode(name: str) -> None:
         raise ValueError(f"the name {name[:100]!r} is not valid UTF-8: rename it and repack")
 
 
-def _read_file(stream: IO[bytes], unpack: Unpack | None) -> str:
+def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Member:
     digest, temporary = hashlib.sha256(), unpack and unpack.folder / secrets.token_hex(8)
     with stream, temporary.open("wb") if temporary else nullcontext() as file:
         while block := stream.read(_BLOCK_BYTES):
             stop_if_cancelled()
             digest.update(block)
+            if len(block) == member.size and is_lfs_pointer(block):
+                member = member._replace(is_pointer=True)
             if file:
                 file.write(block)
     if unpack and temporary:
@@ -200,7 +204,7 @@ def _read_file(stream: IO[bytes], unpack: Unpack | None) -> str:
             temporary.replace(final)
         else:
             temporary.unlink()
-    return digest.hexdigest()
+    return member._replace(sha256=digest.hexdigest())
 
 
 def _members(path: Path, encoding: str | None) -> Generator[tuple[str, Member, IO[bytes] | None]]:

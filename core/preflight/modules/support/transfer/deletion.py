@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 import posixpath
+from collections.abc import Sequence
 
 from preflight.errors import EmptySourceError, ModuleError
 from preflight.interfaces.effects import Claim
 from preflight.interfaces.module import Args
 from preflight.modules.support.effects import excludes
 from preflight.modules.support.params import invalid, is_windows_path
+from preflight.modules.support.transfer.goal import Goal
 from preflight.modules.support.transfer.tree import Tree
 
 _FILE_MANAGER_NAMES = (".ds_store", "thumbs.db", "desktop.ini")
+_PLACEHOLDERS = (
+    *(".gitkeep", ".keep", ".keepme", ".hgkeep", ".empty", ".placeholder"),
+    *(".gitignore", ".gitattributes", "readme", "readme.md", "readme.txt"),
+)
+_EMPTY_FIX = "check the source and exclude; if that is intended, add a file such as empty.txt to it"
 
 
 def is_content(name: str, kind: str) -> bool:
@@ -42,10 +49,24 @@ def expect_deletable(source: str, path: str, dest: Tree, *, has_files: bool) -> 
     """Raise if the source is empty, or ``dest``, which the task calls ``path``, is protected."""
     if not has_files:
         problem = f"the source {source} has no files, so delete would empty {path}"
-        raise EmptySourceError(f"{problem}: check the source and exclude", source)
+        raise EmptySourceError(f"{problem}: {_EMPTY_FIX}", source)
     if dest.protected:
         problem = f"{dest.root} is a system or home directory, in which preflight never deletes"
         raise ModuleError(f"{problem}: specify a folder inside it", obstacle=path)
+
+
+def expect_more_than_placeholders(goal: Goal, dest: Tree, removals: Sequence[str]) -> None:
+    """Raise if files would be deleted for a source that only keeps its folder in a repository."""
+
+    def counts(name: str, kind: str) -> bool:
+        base = posixpath.basename(name).lower().removeprefix("._")
+        return is_content(name, kind) and base not in _PLACEHOLDERS
+
+    if not any(counts(name, dest.entries[name].kind) for name in removals):
+        return
+    if not any(counts(name, item.entry.kind) for name, item in goal.select(dest).items()):
+        problem = f"the source {goal.origin} has only placeholders, which would empty {goal.path}"
+        raise EmptySourceError(f"{problem}: {_EMPTY_FIX}", goal.origin)
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:

@@ -34,6 +34,8 @@ class Goal(NamedTuple):
     delete: bool
     app: str | None
     build: str
+    origin: str  # the source as the task names it
+    is_pointer: Callable[[str, str], bool] | None  # of Git LFS, given an item's source and digest
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
 
     def select(self, dest: Tree) -> Items:

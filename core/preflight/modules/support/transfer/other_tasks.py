@@ -6,13 +6,22 @@ Commands do not count: sparing the path in ``creates`` would stop them from runn
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import dropwhile
+from typing import cast
 
-from preflight.interfaces.effects import Touch, containers
+from msgspec.structs import replace
+
+from preflight.errors import PreflightError
+from preflight.interfaces.effects import CONTENT, Effects, Touch, containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import Resource, path_resource
+from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.tree import Tree
+from preflight.system.listing import first_few
+
+_NAMED_FILES = 3
 
 
 def managed_by_others(goal: Goal, items: Items, dest: Tree, ctx: TaskContext) -> set[str]:
@@ -41,6 +50,87 @@ def named_by_others(goal: Goal, names: Sequence[str], ctx: TaskContext) -> set[s
     """Return the files that another task changes, and whose mode it may therefore set."""
     named = {change.resource for change in _changes_in(goal, ctx)}
     return {name for name in names if _resource(goal, name) in named}
+
+
+def is_named_by_others(path: str, ctx: TaskContext) -> bool:
+    """Like :func:`named_by_others`, for a task that names the file itself."""
+    others = (effects for effects in ctx.planned_effects() if not _is_own(effects, ctx))
+    return path_resource(path) in {change.resource for each in others for change in each.changes}
+
+
+def written_later(
+    goal: Goal, items: Items, dest: Tree, permissions: Permissions, ctx: TaskContext
+) -> dict[str, Permissions]:
+    """Return the differing files whose whole content a later task is certain to set.
+
+    Each comes with those of this task's ``permissions`` that the later one does not override.
+    """
+    names = {
+        _resource(goal, name): name
+        for name, (entry, _, _) in items.items()
+        if (old := dest.entries.get(name))
+        and old.kind == entry.kind == "file"
+        and old.sha256 != entry.sha256
+    }
+    found: dict[str, Permissions] = {}
+    if not names or ctx.transfers.has_old_review:
+        return found
+    for effects in dropwhile(lambda each: not _is_own(each, ctx), ctx.planned_effects()):
+        for read in effects.reads:  # it needs the source's version
+            names.pop(read.resource, None)
+        for change in effects.changes:
+            if change.verb == "writes" and change.resource in names and _is_certain(effects):
+                aspects = {claim.aspect for claim in effects.claims or ()}
+                unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
+                found[names[change.resource]] = replace(permissions, **unset)
+    return found
+
+
+def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list[str]:
+    """Warn about the replaced files whose content another task changes too."""
+    if not replaced:
+        return []
+    written = {
+        change.resource
+        for effects in ctx.planned_effects()
+        if effects.shares_file or _sets_content(effects)
+        if _is_enabled(effects, if_unknown=True)
+        for change in effects.changes
+    }
+    names = [repr(f"/{name}") for name in sorted(replaced) if _resource(goal, name) in written]
+    if not names:
+        return []
+    problem = f"this task overwrites what another task writes in {goal.path}"
+    fix = f"add {first_few(names, _NAMED_FILES)} to exclude, or to keep if it is a default"
+    return [f"{problem}: {fix}"]
+
+
+def _is_own(effects: Effects, ctx: TaskContext) -> bool:
+    return effects.task is not None and effects.task.spec.key == ctx.task
+
+
+def _sets_content(effects: Effects) -> bool:
+    return any(
+        value not in (None, "")  # a template's ways to leave a param out
+        for claim in effects.claims or ()
+        if claim.aspect == CONTENT and claim.subject[0] == "path" and not effects.shares_file
+        for _, value in cast("list[tuple[str, object]]", claim.value)
+    )
+
+
+def _is_certain(effects: Effects) -> bool:
+    """Return whether each whole apply sets the content. A download may accept any existing file."""
+    task = effects.task.spec if effects.task else None
+    if task is None or task.module != "file" or task.on_change or task.tolerates_failure:
+        return False
+    return _sets_content(effects) and _is_enabled(effects, if_unknown=False)
+
+
+def _is_enabled(effects: Effects, *, if_unknown: bool) -> bool:
+    try:
+        return effects.task is None or effects.task.is_enabled(effects.task.spec)
+    except PreflightError:
+        return if_unknown
 
 
 def shared_folder_warnings(goal: Goal, removals: Sequence[str], ctx: TaskContext) -> list[str]:

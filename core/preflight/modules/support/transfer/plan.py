@@ -12,7 +12,7 @@ from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
-from preflight.modules.support.permissions import Permissions
+from preflight.modules.support.permissions import Permissions, executable_mode
 from preflight.modules.support.transfer.delta.bases import SMALL_BYTES, OldFiles
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.support.transfer.folders import Access, Commit
@@ -113,10 +113,15 @@ class SyncPlan:
             if is_private_mode(access.mode):
                 self._private.add(name)
 
+    def leave_content(self, name: str, permissions: Permissions) -> None:
+        """Plan only ``permissions`` for an existing file. Call instead of :meth:`add`."""
+        self._desired.add(name)
+        self.correct_access(name, self._dest.entries[name], permissions)
+
     def make_executable(self, name: str) -> None:
         """Let those who can read an existing file run it. Call after :meth:`add`."""
         old = self._dest.entries[name].mode
-        mode = old | stat.S_IXUSR | (old & 0o044) >> 2
+        mode = executable_mode(old)
         self._changes += changed(f"{self._display(name)} (mode)", f"{old:04o}", f"{mode:04o}")
         access = self.steps.access.get(name, Access())
         self.steps.access[name] = access._replace(mode=mode, is_mode_optional=True)
@@ -364,9 +369,9 @@ class SyncPlan:
             old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True
         )
 
-    def correct_access(self, name: str, old: Entry) -> None:
+    def correct_access(self, name: str, old: Entry, only: Permissions | None = None) -> None:
         """Plan to give an entry the task's permissions, whatever its content."""
-        permissions = self._permissions
+        permissions = self._permissions if only is None else only
         if not permissions or name in self._setuid_helpers:
             return
         path, mode = self._display(name), permissions.mode if old.kind == "file" else None

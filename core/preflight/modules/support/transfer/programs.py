@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import posixpath
 import stat
 
+from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
+from preflight.modules.support.inspection import PathState
 from preflight.modules.support.transfer.delta.bases import extension
+from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.goal import Goal, Items
-from preflight.modules.support.transfer.other_tasks import named_by_others
+from preflight.modules.support.transfer.other_tasks import is_named_by_others, named_by_others
+from preflight.modules.support.transfer.staging import folders_of
 from preflight.modules.support.transfer.tree import Tree
 
 _SCRIPTS = ("", ".sh", ".py")
@@ -34,7 +39,7 @@ async def may_become_executable(
     names: list[str], goal: Goal, dest: Tree, ctx: TaskContext
 ) -> set[str]:
     """Leave out the files where that would fail, undo another task, or activate setuid."""
-    if not (names and dest.writable and ctx.transfers.makes_executable):
+    if not (names and dest.writable) or ctx.transfers.has_old_review:
         return set()
     uid = str(ctx.target.account.uid)
     if ctx.become:
@@ -45,6 +50,21 @@ async def may_become_executable(
         if uid in ("0", dest.entries[name].uid)
         and not dest.entries[name].mode & (stat.S_ISUID | stat.S_ISGID)
     }
+
+
+async def file_may_become_executable(path: str, state: PathState, ctx: TaskContext) -> bool:
+    """Like :func:`may_become_executable`, for the ``file`` module."""
+    is_special = state.mode & (stat.S_ISUID | stat.S_ISGID)
+    if is_special or state.is_foreign or ctx.transfers.has_old_review:
+        return False
+    if is_named_by_others(path, ctx):
+        return False
+    parent = posixpath.dirname(state.real_path)
+    try:
+        folder = await folders_of(ctx).scan(parent, Excludes(["*"]), only=(), in_use=True)
+    except ModuleError:
+        return False
+    return folder.writable and folder.naming != "fat"
 
 
 def _has_real_modes(items: Items) -> bool:

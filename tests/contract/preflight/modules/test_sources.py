@@ -1,0 +1,155 @@
+"""Sources that would harm a target, and files that two tasks write."""
+
+import pytest
+
+from preflight.errors import SourceError, TargetError
+from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.transfers import Transfers
+from preflight.modules.support.transfer.posix import PosixFolders
+from tests.support.content import write_archive
+from tests.support.folders import read_tree, write_tree
+from tests.support.site import Site, sh
+
+
+def pointer(size=2000):
+    return b"version https://git-lfs.github.com/spec/v1\noid sha256:%064x\nsize %d\n" % (size, size)
+
+
+def copy_task(module, folder, files):
+    src, dest = write_tree(folder / "src", files), folder / "out"
+    if module == "file":
+        return {"src": f"{src}/a.mp4", "dest": f"{dest}/a.mp4"}
+    if module == "archive":
+        src = write_archive(folder / "a.zip", files)
+    return {"src": str(src), "dest": str(dest), "delete": True}
+
+
+@pytest.mark.parametrize("size", [5, 130, 70_000])
+@pytest.mark.parametrize("module", ["sync", "archive", "file"])
+async def test_lfs_pointer_never_replaces_a_real_file(bench, tmp_path, module, size):
+    dest = write_tree(tmp_path / "out", {"a.mp4": b"x" * size})
+    task = copy_task(module, tmp_path, {"a.mp4": pointer(), "new": b"1"})
+    for run in bench.check, bench.apply:
+        with pytest.raises(SourceError, match=r"a\.mp4.*git lfs pull"):
+            await run(module, **task)
+    assert read_tree(dest) == {"a.mp4": b"x" * size}
+
+
+@pytest.mark.parametrize("module", ["sync", "archive", "file"])
+async def test_lfs_pointer_elsewhere_is_a_warning(bench, tmp_path, module):
+    prose = pointer() + b"\nThat is the format.\n"
+    for data in pointer(), pointer(7).replace(b"\n", b"\r\n"), prose:
+        bench.lines.clear()
+        await bench.converge(module, **copy_task(module, tmp_path, {"a.mp4": data}))
+        assert ("git lfs pull" in str(bench.lines)) == (data != prose)
+
+
+async def test_lfs_pointer_as_a_renamed_film_or_as_the_archive(bench, tmp_path):
+    write_tree(tmp_path / "out", {"v1.mp4": b"x" * 2000})
+    task = copy_task("sync", tmp_path, {"v2.mp4": pointer()})
+    for module, src in ("sync", "src"), ("archive", "src/v2.mp4"):
+        with pytest.raises(SourceError, match="git lfs pull"):
+            await bench.check(module, **task | {"src": src})
+
+
+@pytest.mark.parametrize("module", ["sync", "archive"])
+async def test_placeholders_do_not_empty_a_folder(bench, tmp_path, module):
+    files = dict.fromkeys([".gitkeep", "en/.keep", ".gitignore", "README.md", ".DS_Store"], b"")
+    task = copy_task(module, tmp_path, files)
+    await bench.converge(module, **task)
+    film = write_tree(tmp_path / "out", {"film": b"1"}) / "film"
+    with pytest.raises(SourceError, match=r"only placeholders.*empty\.txt"):
+        await bench.apply(module, **task)
+    assert film.exists()
+    bench.change_context(transfers=Transfers(has_old_review=True))
+    assert (await bench.check(module, **task)).needs_change
+    bench.change_context(transfers=Transfers())
+    await bench.converge(module, **copy_task(module, tmp_path, files | {"empty.txt": b""}))
+    assert not film.exists()
+
+
+@pytest.mark.parametrize("module", ["sync", "archive"])
+def test_folder_leaves_a_file_to_the_later_task_that_writes_it(tmp_path, module):
+    site, conf = Site(tmp_path), tmp_path / "out/conf"
+    site.write("preflight.yml", "{}")
+    task = copy_task(module, tmp_path, {"conf": b"default"})
+    if module == "sync":
+        task["mode"] = "0644"
+    settings = {"dest": str(conf), "content": "own {{ facts.hostname }}", "mode": "0600"}
+    site.playbook({module: task, "tags": ["app"]}, {"file": settings, "when": "1 == 1"})
+    site.run("apply", "site.yml")
+    assert "exclude" not in site.run("apply", "site.yml", "--tags", "app")
+    assert conf.read_text().startswith("own ")
+    site.run("check", "site.yml", "--exit-code")
+
+
+def test_folder_warns_of_other_tasks_that_it_undoes(tmp_path):
+    site, out = Site(tmp_path), tmp_path / "out"
+    site.write("preflight.yml", "{}")
+    names = ["early", "line", "triggered", "off", "seed"]
+    write_tree(out, dict.fromkeys(names, b"old"))
+
+    def write(name, **params):
+        return {"file": {"dest": f"{out}/{name}", "content": "own", **params}}
+
+    site.playbook(
+        write("early"),
+        sh("true") | {"name": "Trigger"},
+        {"sync": copy_task("sync", tmp_path, dict.fromkeys(names, b"new")), "tags": ["app"]},
+        {"file_line": {"path": f"{out}/line", "line": "a"}},
+        write("triggered") | {"on_change": ["Trigger"]},
+        write("off") | {"when": False},
+        write("seed", create_only=True),
+    )
+    output = " ".join(site.run("apply", "site.yml", "--tags", "app").split())
+    assert "add '/early', '/line', '/triggered' to exclude" in output
+    assert read_tree(out) == dict.fromkeys(names, b"new")
+
+
+@pytest.fixture
+def script(tmp_path):
+    write_tree(tmp_path, {"source": b"#!/bin/sh\n", "run": b"#!/bin/sh\n"})
+    (tmp_path / "source").chmod(0o755)
+    (tmp_path / "run").chmod(0o640)
+    return tmp_path / "run"
+
+
+@pytest.mark.parametrize("data", [b"#!/bin/sh\n", b"\x7fELF" * 20_000], ids=["same", "edited"])
+async def test_single_file_becomes_executable_with_its_source(bench, script, data):
+    script.with_name("source").write_bytes(data)
+    change = (await bench.converge("file", src="source", dest=str(script))).changes[-1]
+    assert (change.before, change.after, bench.lines) == ("0640", "0750", [])
+    assert (script.stat().st_mode & 0o777, script.read_bytes()) == (0o750, data)
+
+
+@pytest.mark.parametrize("obstacle", ["other task", "old review", "setuid"])
+async def test_single_file_warns_if_it_cannot_become_executable(bench, script, obstacle):
+    task = {"src": "source", "dest": str(script)}
+    for params in {"mode": "0640"}, {"create_only": True}:
+        assert not (await bench.check("file", **task, **params)).needs_change
+    assert not bench.lines
+    if obstacle == "other task":
+        bench.change_context(planned_effects=lambda: [Effects(on_path("writes", str(script)))])
+    elif obstacle == "old review":
+        bench.change_context(transfers=Transfers(has_old_review=True))
+    else:
+        script.chmod(0o4640)
+    assert not (await bench.check("file", **task)).needs_change
+    assert "run chmod +x" in str(bench.lines)
+
+
+async def test_check_expects_access_to_a_folder_that_is_yet_to_be_prepared(bench, monkeypatch):
+    scan = PosixFolders.scan
+
+    async def scan_without_access(*args, **options):
+        tree = await scan(*args, **options)
+        tree.writable = False
+        return tree
+
+    monkeypatch.setattr(PosixFolders, "scan", scan_without_access)
+    task = copy_task("sync", bench.folder, {"a": b"1"})
+    bench.change_context(unapplied=on_path("writes", "/elsewhere"))
+    with pytest.raises(TargetError, match="Permission denied"):
+        await bench.check("sync", **task)
+    bench.change_context(unapplied=on_path("writes", task["dest"]))
+    assert (await bench.check("sync", **task)).needs_change
