@@ -172,6 +172,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
                 dest = await scan_dest(goal, ctx)
         source = reading.result()
         _refuse_dangerous(params, source, dest, ctx)
+        if params.src:
+            goal = goal._replace(local_folder=source.root)
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))
             goal = goal._replace(postponed=postponed)

@@ -23,7 +23,7 @@ from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.support.folder_lfs import check_pointers
 from preflight.modules.support.inspection import link_warnings
 from preflight.modules.support.permissions import Permissions
-from preflight.modules.support.transfer.deletion import expect_more_than_placeholders
+from preflight.modules.support.transfer.deletion import check_placeholders
 from preflight.modules.support.transfer.delta.bases import (
     WORTHWHILE_BYTES,
     OldFiles,
@@ -199,8 +199,7 @@ def _is_yet_to_be_prepared(goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
 async def _check_source(found: Comparison, ctx: TaskContext) -> None:
     """Raise if the checkout lacks the real files, and warn of undoing another task."""
     goal, dest, steps = found.goal, found.dest, found.plan.steps
-    if not ctx.transfers.has_old_review:
-        expect_more_than_placeholders(goal, dest, steps.removals)
+    await check_placeholders(goal, dest, steps.removals, ctx)
     await check_pointers(goal, dest, found.plan, ctx)
     for warning in overwrite_warnings(goal, steps.moves.keys() & dest.entries.keys(), ctx):
         ctx.warn(warning)

@@ -1,5 +1,7 @@
 """Sources that would harm a target, and files that two tasks write."""
 
+import subprocess
+
 import pytest
 
 from preflight.errors import SourceError, TargetError
@@ -53,7 +55,18 @@ async def test_lfs_pointer_as_a_renamed_film_or_as_the_archive(bench, tmp_path):
 
 
 @pytest.mark.parametrize("module", ["sync", "archive"])
-async def test_placeholders_do_not_empty_a_folder(bench, tmp_path, module):
+async def test_a_placeholder_empties_a_folder_with_a_warning(bench, tmp_path, module):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    film = write_tree(tmp_path / "out", {"film": b"1"}) / "film"
+    await bench.converge(module, **copy_task(module, tmp_path, {".gitkeep": b""}))
+    assert "only placeholders" in str(bench.lines)
+    assert not film.exists()
+
+
+async def test_placeholders_do_not_delete_what_no_clone_can_have(bench, tmp_path):
+    module = "sync"
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("src/film")
     files = dict.fromkeys([".gitkeep", "en/.keep", ".gitignore", "README.md", ".DS_Store"], b"")
     task = copy_task(module, tmp_path, files)
     await bench.converge(module, **task)

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Sequence
+from functools import partial
 
 from preflight.errors import EmptySourceError, ModuleError
 from preflight.interfaces.effects import Claim
-from preflight.interfaces.module import Args
+from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.effects import excludes
 from preflight.modules.support.params import invalid, is_windows_path
 from preflight.modules.support.transfer.goal import Goal
 from preflight.modules.support.transfer.tree import Tree
+from preflight.sources.git_ignored import is_any_ignored
+from preflight.system.threads import run_in_thread
 
 _FILE_MANAGER_NAMES = (".ds_store", "thumbs.db", "desktop.ini")
 _PLACEHOLDERS = (
@@ -55,18 +58,28 @@ def expect_deletable(source: str, path: str, dest: Tree, *, has_files: bool) -> 
         raise ModuleError(f"{problem}: specify a folder inside it", obstacle=path)
 
 
-def expect_more_than_placeholders(goal: Goal, dest: Tree, removals: Sequence[str]) -> None:
-    """Raise if files would be deleted for a source that only keeps its folder in a repository."""
+async def check_placeholders(
+    goal: Goal, dest: Tree, removals: Sequence[str], ctx: TaskContext
+) -> None:
+    """Object to deleting files for a source that only keeps its folder in a repository.
+
+    That is also how a repository empties a folder on purpose, so it is an error only if Git
+    ignores those files, and no clone can have them.
+    """
 
     def counts(name: str, kind: str) -> bool:
         base = posixpath.basename(name).lower().removeprefix("._")
         return is_content(name, kind) and base not in _PLACEHOLDERS
 
-    if not any(counts(name, dest.entries[name].kind) for name in removals):
+    lost = [name for name in removals if counts(name, dest.entries[name].kind)]
+    if not lost or any(counts(name, item.entry.kind) for name, item in goal.select(dest).items()):
         return
-    if not any(counts(name, item.entry.kind) for name, item in goal.select(dest).items()):
-        problem = f"the source {goal.origin} has only placeholders, which would empty {goal.path}"
-        raise EmptySourceError(f"{problem}: {_EMPTY_FIX}", goal.origin)
+    problem = f"the source {goal.origin} has only placeholders"
+    may_refuse = goal.local_folder and not ctx.transfers.has_old_review
+    if may_refuse and await run_in_thread(partial(is_any_ignored, goal.local_folder, lost)):
+        cause = f"Git ignores the files that delete would remove from {goal.path}"
+        raise EmptySourceError(f"{problem}, and {cause}: {_EMPTY_FIX}", goal.origin)
+    ctx.warn(f"{problem}, so delete empties {goal.path}")
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:
