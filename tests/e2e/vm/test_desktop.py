@@ -14,7 +14,7 @@ pytestmark = DESKTOP_VM
 
 GREEN, BLUE, MARK = "117744", "2244aa", "ff0000"
 MARK_SIZE = 64
-LAUNCHERS = "pgrep -cxf '/bin/sh /etc/preflight/browser.sh show'"
+LAUNCHERS = "pgrep -cxf '/bin/sh /etc/preflight/browser.sh show( file://.*)?'"
 BROWSERS = "pgrep -ax chromium | grep -vc -e --type="
 # wlroots cannot drive the emulated graphics card, so sway draws into a window that fills X11.
 SWAY_ON_X11 = {
