@@ -214,10 +214,12 @@ def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
     project.run("apply")
     files = "cksum /etc/tunnel.key /etc/systemd/system/tunnel.service"
     before = machine.run(files)
-    for mistake in ({"tunnel_key": "secret:typo"}, {"gate": "gate.invalid"}):
+    for mistake in ({"tunnel_key": "secret:typo"}, {"gate": "gate.invalid"}, {"tunnel_port": 22}):
         configure(project, vars=tunnel | mistake)
         project.run("apply", code=1)
         assert machine.run(files) == before
+    configure(project, vars=tunnel | {"gate": "localhost"})  # the open tunnel holds its own port
+    project.run("apply")
 
     project.write(*recipe("Address", gateway="none"))
     project.run("apply", "-e", f"ip={LEASED}")
