@@ -128,7 +128,7 @@ _INTERPRETER = re.compile(
 )
 _WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
-_CANNOT_START = ("not found", "Permission denied", "No such file or directory")
+_SHELL_REFUSALS = ("not found", "Permission denied", "No such file or directory")
 _OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
 _PATTERN = re.compile(r"^~/|\*")
@@ -387,7 +387,7 @@ def _last_line(result: ExecResult) -> str:
     """Prefer a command that could not start: the rest of its pipeline complains afterwards."""
     lines = error_lines(result)
     if result.exit_code in (126, 127):
-        lines = [line for line in lines if line.endswith(_CANNOT_START)] or lines
+        lines = [line for line in lines if line.endswith(_SHELL_REFUSALS)] or lines
     return lines[-1][:MAX_MESSAGE_CHARS] if lines else ""
 
 
