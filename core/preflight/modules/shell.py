@@ -351,7 +351,7 @@ def folder_failure(folder: str | None, result: ExecResult) -> str:
 
 
 def _failure_message(params: ShellParams, result: ExecResult, ctx: TaskContext) -> str:
-    last = _last_line(result)
+    last = _refusal_line(result) or _last_line(result)
     if params.cmd and re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
         problem = "a script whose first line names a missing interpreter"
         return f"{params.cmd} is {problem}: install that, or save the script with LF line endings"
@@ -383,11 +383,14 @@ def _cmd_hint(cmd: str) -> str:
     return "cmd must be a single executable: for a command line, write script instead of cmd"
 
 
+def _refusal_line(result: ExecResult) -> str:
+    """Find a command that could not start: the rest of its pipeline complains afterwards."""
+    lines = [line for line in error_lines(result) if line.endswith(_SHELL_REFUSALS)]
+    return lines[-1][:MAX_MESSAGE_CHARS] if lines and result.exit_code in (126, 127) else ""
+
+
 def _last_line(result: ExecResult) -> str:
-    """Prefer a command that could not start: the rest of its pipeline complains afterwards."""
     lines = error_lines(result)
-    if result.exit_code in (126, 127):
-        lines = [line for line in lines if line.endswith(_SHELL_REFUSALS)] or lines
     return lines[-1][:MAX_MESSAGE_CHARS] if lines else ""
 
 
