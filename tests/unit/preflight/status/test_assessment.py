@@ -132,7 +132,10 @@ async def test_a_sync_is_overwritten_with_one_of_its_own_files(site, options, la
     overwritten = ("unchecked", [], {"overwritten": ["copy"]})
     assert await site.verdict() == (overwritten if undoes else IN_ORDER)
     await site.check()
-    assert (await site.verdict())[1] == (["copy"] if undoes else [])
+    if "content" in later.get("file", {}):  # the sync leaves that file to the later task
+        assert await site.verdict() == IN_ORDER
+    else:
+        assert (await site.verdict())[1] == ["copy"]
 
 
 async def test_a_killed_apply_voids_the_evidence_before_it(site):
