@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 
+from preflight.engine import concurrent_runs
 from preflight.events import (
     Change,
     Counts,
@@ -23,7 +24,6 @@ from preflight.events import (
 )
 from preflight.records.run_folders import RECORD_NAME, create_run_folder
 from preflight.request import REQUEST_NAME, read_reviewed
-from preflight.run.scheduling import concurrent_runs
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scene import Scene
 from tests.tui.harness import open_console
