@@ -297,7 +297,9 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkout
 
 @pytest.mark.parametrize(("later", "code"), [("v3", 3), ("v2", 0)])
 def test_a_retry_does_not_undo_a_later_apply_of_another_checkout(site, later, code):
-    site.configure(sh("true"), style="v2")
+    clear = {"file": {"dest": "{{ screen }}.cache", "ensure": "absent"}}
+    site.configure(clear, sh("touch {{ screen }}.cache"), style="v2")
+    site.write("c.cache", "")
     with switched_off(site, "c"):
         site.apply(code=1)
     site.apply_elsewhere("-e", f"style={later}", "--run-id", "ci")

@@ -25,7 +25,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
-from preflight.events import Violation
+from preflight.events import Change, Violation
 from preflight.interfaces.effects import (
     EVERYTHING,
     Effects,
@@ -36,11 +36,13 @@ from preflight.interfaces.effects import (
     undeclared,
     undoes,
 )
+from preflight.interfaces.module import ItemResult
 from preflight.interfaces.resources import Resource
 from preflight.plan.planner import CompletedTask, TargetPlan
 from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
+from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun, resolve_task
 
@@ -75,13 +77,25 @@ async def _newer_change(plan: TargetPlan, context: TargetContext) -> str:
         inputs = resolve_task(context, spec)
         if inputs.module.is_command or context.bases is None or context.dry_run:
             continue
-        if not await context.note.is_edited(spec.key, partial(context.bases.of, inputs, plan.host)):
-            silent = _silent_check(spec, plan, context)
-            await silent.run()
-            if silent.outcomes.counts.changed:
-                problem = f"a retry would undo what run {runs[spec.key]} has set with {spec.key}"
-                return f"{problem}: update this checkout, then use apply"
+        basis_of = partial(context.bases.of, inputs, plan.host)
+        is_edited = await context.note.is_edited(spec.key, basis_of)
+        if not is_edited and await _replaces_a_file(spec, plan, context):
+            problem = f"a retry would undo what run {runs[spec.key]} has set with {spec.key}"
+            return f"{problem}: update this checkout, then use apply"
     return ""
+
+
+async def _replaces_a_file(spec: TaskSpec, plan: TargetPlan, context: TargetContext) -> bool:
+    """Other changes, such as a restart or clearing a cache, may recur in every run."""
+    changes: list[Change] = []
+
+    async def collect(_inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
+        changes.extend(change for result in results for change in result.changes)
+        return False
+
+    if any(touch.is_change and touch.path for touch in _touches(spec, context)):
+        await _silent_check(spec, plan, replace(context, on_checked=collect)).run()
+    return any(None not in (change.before, change.after) for change in changes)
 
 
 def _silent_check(spec: TaskSpec, plan: TargetPlan, context: TargetContext) -> SilentPass:
