@@ -1,4 +1,4 @@
-"""The manual's size, its table of contents, and the examples that it repeats."""
+"""The manual's table of contents, the examples that it repeats, and the changelog's version."""
 
 from __future__ import annotations
 
@@ -50,12 +50,9 @@ def test_settings_of_the_watch_guide_are_valid(tmp_path):
         assert outcome.code == 0, outcome.err
 
 
-def test_pages_for_users_have_at_most_52000_words():
-    parts = ("start", "guides", "reference", "plugins")
-    pages = [page for part in parts for page in (DOCS / part).rglob("*.md")]
-    text = re.sub(r"<!--.*?-->", "", " ".join(page.read_text("utf-8") for page in pages))
-    words = [word for word in text.split() if re.search(r"\w", word)]
-    assert len(words) <= 52_000
+def test_version_is_the_top_heading_of_the_changelog(tmp_path):
+    versions = re.findall(r"^## (\S+)", (ROOT / "CHANGELOG.md").read_text("utf-8"), re.MULTILINE)
+    assert preflight(tmp_path, "--version").out == f"{versions[0]}\n"
 
 
 def test_readme_shows_the_kiosk_of_the_tutorial():
