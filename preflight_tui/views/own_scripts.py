@@ -8,18 +8,17 @@ from __future__ import annotations
 
 import re
 from functools import cache
-from pathlib import Path, PureWindowsPath
+from pathlib import PureWindowsPath
 from typing import TypeVar
 
 from msgspec.structs import replace
 
-import preflight
 from preflight.events import Change, Event, ItemFinished, Outlook, TargetStarted, TaskFinished
+from preflight.project.builtin_folders import BUILTIN_FOLDERS
 from preflight_tui.views.task_keys import builtin_action_of
 
 E = TypeVar("E", bound=Event)
 
-_ACTIONS = Path(preflight.__file__).parent / "project" / "actions"
 _COMMAND_MODULES = ("shell", "powershell")
 # Unlike a short command such as "systemctl daemon-reload", which is worth reading.
 _SCRIPT = re.compile(r"…|\bsh -\w*c |\.ps1\b|\bthe script\b|[$;|]")
@@ -89,7 +88,7 @@ def _split(text: str, prefixes: tuple[str, ...]) -> tuple[list[str], list[str]]:
 @cache
 def _setting_prefixes(name: str) -> tuple[str, ...] | None:
     """Return how the templated lines of our script ``name`` begin, or None if there is none."""
-    for path in _ACTIONS.glob("*/*"):
+    for path in (path for folder in BUILTIN_FOLDERS for path in folder.glob("*/*")):
         if path.suffix in (".sh", ".ps1") and path.name in (name, f"{name}.sh"):
             lines = path.read_text(encoding="utf-8").splitlines()
             if len(lines) >= _MIN_SCRIPT_LINES:

@@ -16,7 +16,7 @@ from tests.support.command import preflight
 from tests.support.folders import write_tree
 from tests.support.labs import QUICK_PWSH, require_lab
 from tests.support.waiting import wait_until
-from tests.support.windows.apps import ACTION
+from tests.support.windows.apps import ACTION, ACTIONS
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import write_project
 from tests.support.wsman.server import wsman
@@ -187,12 +187,12 @@ def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_p
         r"TCP Query User{5}C:\program files\nodejs\node.exe": "Block",
     }
     (tmp_path / "rules.json").write_text(json.dumps(kept | removed))
-    shutil.copy(ACTION / "../windows-app/firewall.ps1", tmp_path)
+    shutil.copy(ACTIONS / "windows-app/firewall.ps1", tmp_path)
     assert json.loads(pwsh(FIREWALL)) == [True, False, ["False"] * 3, kept]
 
 
 def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
-    shutil.copy(ACTION / "../windows-app/other-copies.ps1", tmp_path)
+    shutil.copy(ACTIONS / "windows-app/other-copies.ps1", tmp_path)
     add_app(tmp_path / "Preflight Apps/old")
     inputs = "$env:ProgramFiles, $env:FOLDER = $PWD, $PSHOME"
     (line,) = pwsh(

@@ -1,11 +1,13 @@
 """The actions debloat, windows-machine, windows-power, windows-quiet-mode and windows-shell."""
 
 from importlib.resources import files
+from pathlib import Path
 
 import pytest
 import yaml
 
 from preflight.errors import ModuleError
+from preflight.project.actions import find_action
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition, render
 from tests.support.windows.machine import CONTROL_KEY, KIOSK_SID
@@ -19,7 +21,7 @@ PROFILES = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows NT\CurrentVersion\Pro
 
 
 def tasks_of(action):
-    tasks = yaml.safe_load((ACTIONS / action / "action.yml").read_text())["tasks"]
+    tasks = yaml.safe_load(find_action(f"preflight/{action}", Path()).read_text())["tasks"]
     return {task["name"]: task for task in tasks}
 
 

@@ -13,7 +13,7 @@ from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.pages import blocks
 from tests.support.waiting import wait_until
-from tests.support.windows.apps import ACTION, WineApp
+from tests.support.windows.apps import ACTIONS, WineApp
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import write_project
@@ -68,7 +68,7 @@ class Show(WineApp):
         page = {"url": URL, "browser": r"C:\Show\browser.cmd"}
         files = {"browser.py": BROWSER, "browser.json": json.dumps(page).encode(), "pages": b""}
         write_tree(self.dest, {**files, "browser.cmd": f"@start {python} browser.py %*".encode()})
-        shutil.copy(ACTION / "../windows-browser/browser.ps1", self.dest)
+        shutil.copy(ACTIONS / "windows-browser/browser.ps1", self.dest)
         args = ["-NoProfile", "-NonInteractive", "-File", "C:/Show/browser.ps1"]
         settings = {"folder": "C:/Show", "command": self.wine.pwsh_exe, "args": args}
         write_tree(self.folder, {"next/settings.json": json.dumps(settings).encode()})

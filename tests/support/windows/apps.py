@@ -12,7 +12,8 @@ from tests.support.folders import write_tree
 from tests.support.waiting import wait_until
 from tests.support.wine import TIMEOUT_S, terminal
 
-ACTION = files("preflight.project.actions") / "windows-launcher"
+ACTIONS = files("preflight.project.actions")
+ACTION = files("preflight.launchers") / "windows-launcher"
 
 
 class WineApp:

@@ -1,7 +1,4 @@
-"""Locate an action: built in, in the project, or in a Git repository.
-
-Built-in actions live in this package: ``preflight/NAME`` is ``NAME/action.yml``.
-"""
+"""Locate an action: built in, in the project, or in a Git repository."""
 
 from __future__ import annotations
 
@@ -12,6 +9,7 @@ from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.project.actions.remote import ACTION_NAME, is_remote, locate
+from preflight.project.builtin_folders import BUILTIN_FOLDERS
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import misnamed
 
@@ -37,8 +35,9 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
             "preflight/NAME, or host/org/repo@revision"
         )
     is_builtin = ref.startswith(BUILTIN_PREFIX)
-    root = Path(__file__).parent if is_builtin else project / _PROJECT_FOLDER
-    file = root / ref.removeprefix(BUILTIN_PREFIX) / ACTION_NAME
+    roots = BUILTIN_FOLDERS if is_builtin else [project / _PROJECT_FOLDER]
+    candidates = [root / ref.removeprefix(BUILTIN_PREFIX) / ACTION_NAME for root in roots]
+    file = next(filter(os.path.isfile, candidates), candidates[0])
     if not os.path.isfile(file):
         if is_builtin and os.path.isfile(project / _PROJECT_FOLDER / ref / ACTION_NAME):
             raise ConfigError(
@@ -59,7 +58,8 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
 
 def builtin_actions() -> list[str]:
     """Return the names of the built-in actions."""
-    return sorted(f"{BUILTIN_PREFIX}{name}" for name in _actions_in(Path(__file__).parent))
+    names = (name for folder in BUILTIN_FOLDERS for name in _actions_in(folder))
+    return sorted(f"{BUILTIN_PREFIX}{name}" for name in names)
 
 
 def project_actions(project: Path) -> list[str]:

@@ -12,6 +12,7 @@ from typing import Protocol
 import msgspec
 
 from preflight.errors import Problem
+from preflight.project.builtin_folders import BUILTIN_FOLDERS
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_of
 from preflight.project.templating.inputs import Inputs
@@ -230,7 +231,7 @@ def resolve_source(name: str, folders: Sequence[Path]) -> Path:
 
 def is_builtin_action(folder: Path) -> bool:
     """Return whether ``folder`` holds a built-in action."""
-    return folder.parent == Path(__file__).parents[1] / "actions"
+    return folder.parent in BUILTIN_FOLDERS
 
 
 def users_folder(folders: Sequence[Path]) -> Path:
