@@ -28,6 +28,7 @@ class Reason(StrEnum):
     UNKNOWN_VALUE = "unknown_value"
     SECRET_ERROR = "secret_error"
     ASSERTION_FAILED = "assertion_failed"
+    WARNING_AS_ERROR = "warning_as_error"
     UNHEALTHY = "unhealthy"
     HEALTH_UNKNOWN = "health_unknown"
     MODULE_ERROR = "module_error"

@@ -73,6 +73,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     secret_vars: Mapping[str, str] = {}
     tags: Sequence[str] = ()
     skip_tags: Sequence[str] = ()
+    ignored_warnings: Sequence[str] = ()
     plugins: PluginSearch = PluginSearch()
     settings: Mapping[str, float | int | bool] = {}
     run_id: str = ""

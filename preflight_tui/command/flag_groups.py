@@ -13,7 +13,7 @@ _GROUPS = {
     "rollout": "--waves --soak --max-failed",
     "time and limits": "--wait-for-targets --timeout --fail-fast --if-busy --concurrency "
     "--bandwidth-limit",
-    "output": "--output --no-ui --max-fail-lines --color --theme --ascii",
+    "output": "--output --no-ui --ignore-warning --max-fail-lines --color --theme --ascii",
     "bundles": "--bundle --signers --secret-identity",
     "plugins": "--plugin-dir --plugin-dir-only --cancel-grace --max-message-bytes --trace-wire",
     "advanced": "--secret-var --checksum --run-id --keep-runs --state-file --processes --cluster "

@@ -12,7 +12,7 @@ from preflight_tui.command.registry import resolve_command
 from preflight_tui.command.shared.manual import look_up, pages
 from preflight_tui.command.shared.printing import print_error, print_table
 
-_TOPICS = "a command, a module, a key, a flag, or an error code"
+_TOPICS = "a command, a module, a key, a flag, an error code, or a warning"
 _PREPARATION = "prepare-windows.ps1"
 
 

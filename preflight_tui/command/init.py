@@ -33,6 +33,10 @@ vars:
   home: "{{{{ env.USERPROFILE if facts.os.family == 'windows' else env.HOME }}}}"
   folder: "{{{{ vars.home }}}}/example-kiosk"
 
+# These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
+warnings:
+  inline_template_tag: error
+
 inventory:
   groups:
     kiosks: {{}}

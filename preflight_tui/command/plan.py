@@ -9,7 +9,12 @@ from preflight.engine.validation import param_errors
 from preflight.errors import sort_problems
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
-from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
+from preflight.warnings.names import with_name
+from preflight_tui.command.shared.flags import (
+    add_output_flags,
+    add_playbook_flags,
+    add_warning_flag,
+)
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_error, print_json
 from preflight_tui.views.sanitize import one_line, plain
@@ -20,6 +25,7 @@ _MAX_MODULE_WIDTH = 40  # a longer action name does not widen the column
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser)
+    add_warning_flag(parser)
     add_output_flags(parser)
 
 
@@ -29,8 +35,8 @@ def run(args: Namespace) -> int:
     if args.output == "json":
         print_json([_to_json(plan) for plan in prepared.plans])
         return 0
-    for warning in sort_problems(prepared.warnings()):
-        print_error(plain(str(warning)))
+    for warning in sort_problems(prepared.warning_policy.visible(prepared.warnings())):
+        print_error(plain(str(with_name(warning))))
     for line in prepared.playbook.description.splitlines():
         print(plain(line))
     targets_by_lines: dict[tuple[str, ...], list[str]] = {}

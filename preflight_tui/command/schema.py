@@ -15,6 +15,7 @@ from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook, RawTask
 from preflight.project.schema import schema_of
 from preflight.project.templating.inputs import Input
+from preflight.warnings import Warn
 from preflight_tui.command.shared.manual import key_descriptions, without_links
 from preflight_tui.command.shared.module_reference import Param, params_of, summary
 from preflight_tui.command.shared.printing import print_json
@@ -56,6 +57,9 @@ def editor_schema(file: str) -> _Schema:
     schema = _with_descriptions(schema_of(kind), page)
     if "tasks" in _properties(schema):
         _properties(schema)["tasks"] = {"type": "array", "items": _task_schema()}
+    if "warnings" in _properties(schema):
+        level = {"enum": ["ignore", "error"]}
+        _properties(schema)["warnings"]["properties"] = {name.value: level for name in Warn}
     if "health" in _properties(schema):
         _properties(schema)["health"] = {
             "description": _properties(schema)["health"].get("description", ""),

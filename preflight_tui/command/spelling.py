@@ -22,6 +22,7 @@ SAFEGUARD_FLAGS = frozenset(
         "--become",
         "--become-user",
         "--contact-device",
+        "--ignore-warning",
         "--local",
         "--max-failed",
         "--update",
@@ -60,12 +61,16 @@ _ANSIBLE_HINTS = {
 }
 # These flags keep the abbreviations that a newer flag of the command would make ambiguous.
 _PREFERRED_FLAGS = {
-    "apply": ("--bundle",),
-    "check": ("--bundle",),
+    "apply": ("--bundle", "--if-busy"),
+    "check": ("--bundle", "--if-busy"),
+    "demo": ("--if-busy",),
     "doctor": ("--modules",),
-    "exec": ("--bandwidth-limit",),
+    "exec": ("--bandwidth-limit", "--if-busy"),
+    "health": ("--if-busy",),
     "plan": ("--var",),
     "plugin new": ("--dir",),
+    "plugin run": ("--if-busy",),
+    "retry": ("--if-busy",),
     "stage": ("--engine-wheels", "--var"),
     "state diff": ("--var",),
     "validate": ("--var",),

@@ -31,7 +31,11 @@ from preflight.modules import BUILTINS
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.system.locks import file_lock
-from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
+from preflight_tui.command.shared.flags import (
+    add_output_flags,
+    add_playbook_flags,
+    add_warning_flag,
+)
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
@@ -42,6 +46,7 @@ _DEFAULT_OUTPUT = Path("dist/bundles")
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser)
+    add_warning_flag(parser)
     parser.add_argument(
         "--bundle-output-dir",
         type=Path,

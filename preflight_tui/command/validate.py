@@ -11,8 +11,14 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.project.actions import name_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import CONFIG_NAME, project_folder
-from preflight_tui.command.shared.error_output import annotation
-from preflight_tui.command.shared.flags import add_output_flags, add_playbook_flags
+from preflight.warnings import WarningPolicy
+from preflight.warnings.names import with_name
+from preflight_tui.command.shared.error_output import annotation, problem_json
+from preflight_tui.command.shared.flags import (
+    add_output_flags,
+    add_playbook_flags,
+    add_warning_flag,
+)
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.views.wording import pluralize
@@ -21,6 +27,7 @@ from preflight_tui.views.wording import pluralize
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser, nargs="+")
+    add_warning_flag(parser)
     add_output_flags(parser, outputs=("text", "json", "github"))
     parser.add_argument("--strict", action="store_true", help="treat warnings as errors")
 
@@ -67,7 +74,9 @@ def _validate_project(args: Namespace) -> dict[str, object]:
     project = find_project(args.playbook)
     if project.watch_problems:
         raise ConfigError(project.watch_problems)
-    _report(f"{args.playbook}: ok; targets {len(project.hosts)}", project.warnings, args)
+    policy = WarningPolicy(project.warning_levels).ignoring(args.ignore_warning)
+    warnings = policy.sift(project.warnings)
+    _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}
 
 
@@ -85,6 +94,7 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
         result = f"nothing to do: {playbook.empty_reason}"
         if args.strict:  # a run warns about it
             warnings.append(Problem(result, file=str(playbook.path)))
+    warnings = prepared.warning_policy.sift(warnings)
     _report(f"{playbook.path}: {result}", warnings, args)
     return {
         "playbook": playbook.name,
@@ -92,11 +102,13 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
         "targets": targets,
         "description": playbook.description,
         "remarks": [str(warning) for warning in warnings],
+        "warnings": [problem_json(warning) for warning in warnings],
     }
 
 
 def _report(result: str, warnings: list[Problem], args: Namespace) -> None:
     """Print a file's warnings and result. With ``--strict``, raise the warnings as errors."""
+    warnings = [with_name(warning) for warning in warnings]
     if args.strict and warnings:
         raise ConfigError(warnings)
     if args.output == "json":

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from urllib.parse import quote
 
 from preflight.events import Diagnostic
+from preflight.warnings import named_text
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
@@ -58,4 +59,5 @@ def format_group(group: list[Diagnostic]) -> str:
     first, more = group[0], len({diagnostic.target for diagnostic in group}) - 1
     others = f" and {more} more" if more else ""
     prefix = f"{plain(first.target)}{others}: " if first.target else ""
-    return f"{first.level}: {prefix}{plain(first.summary)}"
+    summary = named_text(first.summary, first.code) if first.level == "warning" else first.summary
+    return f"{first.level}: {prefix}{plain(summary)}"

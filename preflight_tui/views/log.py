@@ -38,6 +38,7 @@ from preflight.events import (
     decode,
     status_word,
 )
+from preflight.warnings import named_text
 from preflight_tui.views.cancels import cleanup_text, pid_if_running, survivors_text
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
@@ -148,14 +149,21 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             error = one_line(cause(event.error, event.path))
             return [LogRow(ts, "plugin", f"{event.plugin} failed: {error}")]
         case PluginWarning():
-            return [LogRow(ts, "plugin", f"{event.plugin}: {event.kind}: {event.detail}")]
+            return [
+                LogRow(
+                    ts,
+                    "plugin",
+                    named_text(f"{event.plugin}: {event.kind}: {event.detail}", event.code),
+                )
+            ]
         case PluginStopped():
             return [LogRow(ts, "plugin", f"{event.plugin} {event.how}")]
         case Diagnostic(level="warning") if event.task:
             return []  # the task's output has the same line
         case Diagnostic():
             kind = "warn" if event.level == "warning" else event.level
-            lines = [event.summary, *plain_lines(event.detail)]
+            summary = named_text(event.summary, event.code) if kind == "warn" else event.summary
+            lines = [summary, *plain_lines(event.detail)]
             return [LogRow(ts, kind, line) for line in lines]
         case _:
             return []

@@ -1,4 +1,4 @@
-"""Collect the warnings of a run, each once for all targets that share it."""
+"""Collect the warnings of a run, each once for all targets and tasks that share it."""
 
 from __future__ import annotations
 
@@ -9,18 +9,28 @@ from urllib.parse import quote
 import msgspec
 
 from preflight.events import Diagnostic, Event, PluginWarning
+from preflight.warnings import named_text
 from preflight_tui.views.wording import join_truncated
 
 _MAX_NAMES = 5
+_MAX_TASKS = 2
 
 
 class RunWarning(msgspec.Struct, kw_only=True):
-    """A warning in the words of its first target. ``targets`` is empty if it concerns the run."""
+    """A warning in the words of its first target. ``targets`` is empty if it concerns the run.
+
+    ``text`` ends with the warning's name. ``tasks`` has the name of each task by its key.
+    """
 
     text: str
     detail: str
-    task_name: str
+    tasks: dict[str, str] = {}
     targets: dict[str, None] = {}
+
+    @property
+    def task_name(self) -> str:
+        """The names of the first few tasks that it concerns."""
+        return join_truncated(list(dict.fromkeys(filter(None, self.tasks.values()))), _MAX_TASKS)
 
     def describe(self, max_names: int = _MAX_NAMES) -> str:
         """Return the targets, the task and the text as one unsanitized line."""
@@ -50,12 +60,15 @@ class Warnings:
                 text, detail = f"plugin {event.plugin} {event.kind}: {event.detail}", ""
             case _:
                 return None
-        key = event.task, text
+        group = event.code or event.task  # an unnamed warning of an old record is its task's own
+        key = group, text
         if key not in self._by_key:  # a target may be named like a word of the text
-            key = self._by_pattern.setdefault((event.task, *around_name(event.target, text)), key)
+            key = self._by_pattern.setdefault((group, *around_name(event.target, text)), key)
         is_new = key not in self._by_key
         if is_new:
-            self._by_key[key] = RunWarning(text=text, detail=detail, task_name=task_name(event))
+            self._by_key[key] = RunWarning(text=named_text(text, event.code), detail=detail)
+        if event.task not in self._by_key[key].tasks:
+            self._by_key[key].tasks[event.task] = task_name(event)
         if event.target:
             self._by_key[key].targets[event.target] = None
         return self._by_key[key] if is_new else None

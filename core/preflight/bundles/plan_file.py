@@ -7,6 +7,7 @@ import msgspec
 from preflight.bundles.manifest import decode_json
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import ProjectSettings
+from preflight.warnings import Level
 
 PLAN_NAME = "plan.json"
 EMPTY_MARKER = ".preflight-empty"  # stands for an empty folder, as a bundle holds only files
@@ -33,6 +34,7 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     settings: ProjectSettings = ProjectSettings()
     groups: list[str] = []
     health: list[TaskSpec] = []
+    warnings: dict[str, Level] = {}
 
 
 def encode_plan(plan: BundledPlan) -> bytes:

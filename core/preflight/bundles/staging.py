@@ -107,6 +107,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         facts=plan.own_facts if plan.needs_facts else {},
         settings=config.project.settings,
         groups=list(plan.host.groups),
+        warnings=config.project.warning_levels,
     )
     for warning in [*dependencies.warnings, *_plaintext_warnings(bundled_plan)]:
         config.warn(warning)

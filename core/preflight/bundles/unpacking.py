@@ -107,6 +107,7 @@ def open_bundle(
             environment=plan.environment,
             facts=plan.facts,
             settings=plan.settings,
+            warning_levels=plan.warnings,
             hosts=[host],
             has_inventory=True,
             secrets=SecretsConfig(entries=secrets),

@@ -34,7 +34,7 @@ from preflight.engine.run_config import (
     plugin_digests,
     task_definitions,
 )
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, Problem
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
 from preflight.history.target_history import summarize_runs
@@ -83,6 +83,7 @@ from preflight.system.atomic import atomic_write
 from preflight.system.open_files import connections_that_fit
 from preflight.validation.template_files import template_files
 from preflight.validation.variables import undefined_vars
+from preflight.warnings import NamedWarning
 
 if TYPE_CHECKING:
     from preflight.engine.workers.pool import WorkerPool
@@ -134,7 +135,7 @@ class Engine:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
         self._identity = vault.keys_text  # set only if the tasks of this run need the key
-        self._warnings: list[str] = []
+        self._warnings: list[Problem | str] = []
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)
         self._secrets: list[str] = []  # those that the vault does not know
         not_masked = mask_playbook_secrets(
@@ -157,10 +158,10 @@ class Engine:
         if not request.bundle:
             remember_secrets(vault)
 
-        self._warnings += [str(warning) for warning in prepared.warnings()]
+        self._warnings += prepared.warnings()
         if not request.dry_run:  # a target may get its turn only much later
             files = template_files(prepared.playbook)
-            self._warnings += map(str, undefined_vars(prepared.playbook, self._plans, files=files))
+            self._warnings += undefined_vars(prepared.playbook, self._plans, files=files)
         if not_masked:
             self._warnings.append(not_masked)
         if prepared.playbook.empty_reason:
@@ -210,6 +211,7 @@ class Engine:
             self._workers = await self._start_workers()
             if self._workers is not None:  # another run may have begun while they started
                 self._other_runs = self._find_other_runs()
+            await self._settle_warnings()
         except BaseException:  # a run that never started leaves no record
             await self._stack.aclose()
             shutil.rmtree(self.folder, ignore_errors=True)
@@ -228,16 +230,13 @@ class Engine:
             self.warn_at_start(f"other recipients cannot apply this review: {exc}")
             return ""
 
-    def warn_at_start(self, message: str) -> None:
+    def warn_at_start(self, message: NamedWarning | str) -> None:
         """Add a warning to those with which :meth:`run` begins."""
         self._warnings.append(message)
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
         waits = self._request.if_busy == "wait" and bool(self._other_runs)
-        suffix = "; waiting for it to finish" if waits else ""
-        self._warnings += [f"{other}{suffix}" for other in self._other_runs]
-        await self._warn_of_edits_before_a_retry()
         async with self._inspector:
             return await Runner(
                 self._plans,
@@ -362,6 +361,7 @@ class Engine:
             digests=digests,
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
+            warning_policy=prepared.warning_policy,
             estimates_uploads=request.dry_run and self._estimates_uploads,
         )
 
@@ -427,6 +427,14 @@ class Engine:
             _log.debug("%s; continuing in one process", problem)
             return None
 
+    async def _settle_warnings(self) -> None:
+        """Complete the warnings of the start. Raises :class:`ConfigError` if any is an error."""
+        suffix = "; waiting for it to finish" if self._request.if_busy == "wait" else ""
+        self._warnings += [f"{other}{suffix}" for other in self._other_runs]
+        await self._warn_of_edits_before_a_retry()
+        found = [Problem(each) if isinstance(each, str) else each for each in self._warnings]
+        self._warnings = [*self._prepared.warning_policy.sift(found)]
+
     async def _warn_of_edits_before_a_retry(self) -> None:
         """Warn if a retry only catches up, but with other content than the passed targets got."""
         retry, bases = self._request.retry, self._config.bases
@@ -471,7 +479,7 @@ class Engine:
             cancel_grace=settings.cancel_grace,
             retry_of=request.retry.run_id if request.retry is not None else "",
             plugin_folders=prepared.discovery.listings(last_failure),
-            warnings=self._warnings,
+            warnings=[w if isinstance(w, NamedWarning) else str(w) for w in self._warnings],
             rollout=self._rollout,
             halted_changes=partial(halted_changes, prepared, self._config.bases),
             rollout_of_apply=self._rollout_of_apply,

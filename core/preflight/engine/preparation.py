@@ -82,6 +82,7 @@ from preflight.validation.variables import (
     shadowed_vars,
     undefined_in_conditions,
 )
+from preflight.warnings import WarningPolicy
 
 T = TypeVar("T")
 
@@ -113,6 +114,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return msgspec.convert(
             {**self.project.settings.overrides(), **self.request.settings}, Settings
         )
+
+    @property
+    def warning_policy(self) -> WarningPolicy:
+        """What the project decides about warnings, unless the request ignores them."""
+        return WarningPolicy(self.project.warning_levels).ignoring(self.request.ignored_warnings)
 
     @property
     def playbook_name(self) -> str:
@@ -203,7 +209,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         )
 
     def warnings(self) -> list[Problem]:
-        """Return the warnings about the project and playbook. They do not prevent a run."""
+        """Return the warnings about the project and playbook, before the policy is applied."""
         overrides = _overrides(self.request)
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)

@@ -44,6 +44,7 @@ from preflight.run.state.digests import Digests, canonical_json
 from preflight.secrets.vault import Vault
 from preflight.sources.digests import DIGESTS, source_digest
 from preflight.targets import make_target
+from preflight.warnings import WarningPolicy
 
 if TYPE_CHECKING:
     from preflight.engine.preparation import Prepared
@@ -72,6 +73,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     tracked_tasks: frozenset[str] = frozenset()
     notes: NoteSettings | None = None
     estimates_uploads: bool = False
+    warning_policy: WarningPolicy = WarningPolicy()
 
     def create_context(
         self,
@@ -83,6 +85,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     ) -> RunContext:
         """Combine the configuration with this process's bus, control and state store."""
 
+        bus.warnings.policy = self.warning_policy
         prestarter = Prestarter(self.settings)
 
         def open_modules(target: str, scope: Scope) -> ModuleSet:
@@ -113,6 +116,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             control=control,
             emit=bus.emit,
             emit_lines=bus.emit_lines,
+            warning_gate=bus.warnings,
             hide=hide,
             has_secrets=self.vault.has_secrets,
             secret=self.vault.value,

@@ -10,14 +10,24 @@ from typing import Literal, TypeAlias, TypeVar, cast, get_origin
 
 import msgspec
 
-from preflight.events import Diagnostic, Event, Line, PluginStderr, Stream, TaskFinished, TaskOutput
+from preflight.events import (
+    Diagnostic,
+    Event,
+    Line,
+    PluginStderr,
+    PluginWarning,
+    Stream,
+    TaskFinished,
+    TaskOutput,
+)
 from preflight.events.masking import Secrets, StreamMasker
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.events.types import timestamp
+from preflight.events.warning_gate import WarningGate
 from preflight.system.clocks import monotonic_s
 
 _IDENTIFIERS = frozenset(
-    {"seq", "ts", "run_id", "target", "targets", "task", "key", "verdict", "lost_commands"}
+    {"seq", "code", "ts", "run_id", "target", "targets", "task", "key", "verdict", "lost_commands"}
 )
 
 Sink = Callable[[Event], None]
@@ -41,6 +51,7 @@ class Bus:
         self._sinks: list[Sink] = []
         self._queue: deque[Event] = deque()
         self._emitting = False
+        self.warnings = WarningGate()
         self._secrets = Secrets()
         self._streams = StreamMasker(self._secrets)
 
@@ -67,8 +78,13 @@ class Bus:
     def emit(self, event: Event) -> None:
         """Publish ``event``, setting its ``seq``, ``ts`` and ``run_id``.
 
-        An event emitted by a sink is queued until all sinks have received the current one.
+        An event emitted by a sink is queued until all sinks have received the current one. A
+        warning that the user ignores is dropped.
         """
+        if isinstance(event, Diagnostic | PluginWarning):
+            if (decided := self.warnings.publishable(event)) is None:
+                return
+            event = decided
         self._publish(self.masked(event))
 
     def masked(self, event: Event) -> Event:

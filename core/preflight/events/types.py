@@ -43,11 +43,15 @@ def timestamp(seconds: float | None = None) -> str:
 
 
 class Diagnostic(Event, frozen=True, kw_only=True, tag="diagnostic"):
-    """A message for the operator that belongs to no other event."""
+    """A message for the operator that belongs to no other event.
+
+    ``code`` is the name of a warning, also if the project has made it an error.
+    """
 
     level: Literal["info", "warning", "error"]
     summary: str
     detail: str = ""
+    code: str = ""
 
 
 Status: TypeAlias = Literal["ok", "changed", "skipped", "failed", "ignored", "cancelled"]
@@ -652,12 +656,13 @@ class PluginWarning(Event, frozen=True, kw_only=True, tag="plugin_warning"):
     """A non-fatal problem with a plugin.
 
     ``kind``: protocol_violation, large_message, stdout_noise, slow_start, world_writable,
-    left_behind, bad_schema or unpinned.
+    left_behind, bad_schema or unpinned. ``code`` is the name of the warning.
     """
 
     plugin: str
     kind: str
     detail: str
+    code: str = ""
 
 
 class PluginFailed(Event, frozen=True, kw_only=True, tag="plugin_failed"):

@@ -14,12 +14,12 @@ from preflight.control import Scope, bind_kill_event
 from preflight.errors import CommandLostError, ModuleError, PreflightError, Reason, TargetError
 from preflight.events import (
     Change,
-    Diagnostic,
     Event,
     Stream,
     TargetOpCancelled,
     TransferProgress,
 )
+from preflight.events.warning_gate import WarningGate, warning_event
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
@@ -39,6 +39,7 @@ from preflight.interfaces.target import (
 from preflight.interfaces.transfers import Meter, Transfers
 from preflight.project.playbook.model import resolve_source
 from preflight.records.gallery import Gallery
+from preflight.warnings import NamedWarning
 
 Args = Mapping[str, object]
 Emit = Callable[[Event], None]
@@ -200,7 +201,11 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     # The next two serve plugins. This one receives an item's index, message and data.
     on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None
     run_builtin: RunBuiltin = _no_builtins
-    on_warning: Callable[[str], None] | None = None  # if set, replaces the reporting of warnings
+    warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
+    ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
+    on_warning: Callable[[NamedWarning | str], None] | None = (
+        None  # if set, replaces their reporting
+    )
     batch_exec: BatchExec | None = None  # set while checks share a round trip
     batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
 
@@ -218,18 +223,21 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         output = self.item_output(index) if self.item_output else self.output
         return msgspec.structs.replace(self, item_index=index, output=output)
 
-    def warn(self, message: str) -> None:
-        """Report something that the operator should fix or know. Every output format shows it.
+    def warn(self, warning: NamedWarning | str) -> None:
+        """Report something that the operator should fix or know, unless they ignore it.
 
-        Targets share a warning if its text is equal, so leave out PIDs and temporary names.
+        Targets share a warning if its text is equal, so leave out PIDs and temporary names. This
+        never raises. Warn in the check if you can: an ``error`` then prevents the change.
         """
-        if self.on_warning is not None:
-            self.on_warning(message)
+        event = warning_event(warning, self.target.name, self.task)
+        if event.code in self.ignored_warnings or self.warning_gate.policy.is_ignored(event.code):
             return
-        self.emit(
-            Diagnostic(target=self.target.name, task=self.task, level="warning", summary=message)
-        )
-        self.note(message)
+        if self.on_warning is not None:
+            self.on_warning(warning)
+        elif (decided := self.warning_gate.decide(event)) is not None:
+            self.emit(decided)
+            if decided is event:
+                self.note(event.summary)
 
     def note(self, message: str) -> None:
         """Add a line about progress, such as a wait, to the task's error output."""

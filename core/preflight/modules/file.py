@@ -126,6 +126,7 @@ from preflight.project.parsing.text_file import decode, encode_as, encoding_mess
 from preflight.project.playbook.model import TaskSpec
 from preflight.redaction import is_private_mode, redact_content
 from preflight.system import packed
+from preflight.warnings import NamedWarning, Warn
 
 EMPTY = content_of(b"")
 _REFUSED_CHMOD = re.compile(r"\bchmod\b.*: .*(permitted|denied|supported|implemented)")
@@ -555,7 +556,7 @@ def _diff_absent(path: str, state: PathState) -> Diff:
     return Diff(changes=changes, message=f"{path} would be removed", reusable=True, removes=[path])
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning | str]:
     params, content = task.params, str(task.params.get("content"))
     yield from lint_wildcard(params, "dest")
     if params.get("ensure") == "absent":
@@ -568,7 +569,9 @@ def _lint(task: TaskSpec) -> Iterator[str]:
         yield "content ends with a literal \\n: use double quotes for a newline"
     if tag := _BLOCK_TAG.search(content):
         fix = "move the text to a file, and name that in content_template"
-        yield f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
+        yield Warn.INLINE_TEMPLATE_TAG.saying(
+            f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
+        )
 
 
 def _trial(machine: Machine) -> Trial:

@@ -103,6 +103,7 @@ from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint
+from preflight.warnings import script_warning
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
@@ -208,10 +209,10 @@ class CommandModule:
         In a dry run, earlier tasks may still supply what is ``missing``, so the task waits instead.
         """
         for kind, line in (*_WARNING.findall(result.stdout), *_WARNING.findall(result.stderr)):
-            text = line.decode(errors="replace")
+            warning = script_warning(line.decode(errors="replace"))
             if kind == b"missing" and ctx.unapplied:
-                raise ModuleError(text)
-            ctx.warn(text)
+                raise ModuleError(warning.text)
+            ctx.warn(warning)
 
     def record(self, result: ExecResult, ctx: TaskContext) -> None:
         """Pass on the result of the user's command, and warn if its children were killed."""

@@ -58,5 +58,5 @@ async def _is_public_on_windows(path: str, ctx: TaskContext) -> bool:
     return False
 
 
-def _ignore(_warning: str) -> None:
+def _ignore(_warning: object) -> None:
     pass

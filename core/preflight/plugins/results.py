@@ -14,6 +14,7 @@ from preflight.events import TaskProgress
 from preflight.events.masking import truncate
 from preflight.interfaces.module import TaskContext
 from preflight.plugins.protocol import Response, TaskProgressParams
+from preflight.warnings import Warn
 
 MAX_DATA_BYTES = 1024 * 1024
 _MAX_DEPTH = 32
@@ -60,7 +61,7 @@ def accept(response: Response, plugin: str, ctx: TaskContext, *, extended: bool)
             Reason.PLUGIN_PROTOCOL, f"plugin {plugin}: invalid result: {exc}"
         ) from exc
     for warning in details.warnings:
-        ctx.warn(warning)
+        ctx.warn(Warn.FROM_PLUGIN.saying(warning))
     # Like a command's output, this stays as it is: the bus masks whatever a task shows of it.
     ctx.on_result(ctx.item_index, response.error or response.message, details.data)
     return details.needs_restart

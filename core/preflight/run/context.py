@@ -12,6 +12,7 @@ import msgspec
 from preflight.control import RunControl
 from preflight.events import Event, Line, TaskOutput
 from preflight.events.bus import MoreOutput
+from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.module import ItemResult, Module, Requirements
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
@@ -142,6 +143,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     )
     """A context that spans a target's connection and tasks, used to start plugins early."""
     transfers: Transfers = msgspec.field(default_factory=Transfers)
+    warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     shown_notices: set[str] = msgspec.field(default_factory=set[str])
 
 

@@ -32,6 +32,7 @@ from preflight.events import (
     TaskSource,
 )
 from preflight.events.types import RECORD_FORMAT
+from preflight.events.warning_gate import warning_event
 from preflight.notes.answers import HaltedChanges
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
@@ -39,6 +40,7 @@ from preflight.run.scheduling.barriers import barriers_for
 from preflight.run.scheduling.limiter import CapacityLimiter, Slot, connection_limiter
 from preflight.run.target.target_run import TargetRun
 from preflight.system.open_files import connections_that_fit
+from preflight.warnings import NamedWarning
 
 TargetRunFactory: TypeAlias = Callable[[TargetPlan, RunContext], TargetRun]
 """Creates the run of one target, in this process or in a worker."""
@@ -60,7 +62,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     cancel_grace: float = 2.0
     retry_of: str = ""
     plugin_folders: list[PluginPlace] = []
-    warnings: list[str] = []
+    warnings: list[NamedWarning | str] = []
     started_by: str = ""
     sources: list[TaskSource] = []
     plugin_digests: dict[str, str] = {}
@@ -206,6 +208,8 @@ class Runner:
             return EXIT_REFUSED
         if counts.cancelled or "cancelled" in statuses or ("not_started" in statuses and not halt):
             return EXIT_CANCELLED
+        if self._context.warning_gate.has_error:  # it came too late to stop a task
+            return EXIT_FAILED
         if self._options.exit_code_for_changes and counts.changed:
             return EXIT_PENDING
         return EXIT_FAILED if halt else EXIT_OK
@@ -240,7 +244,7 @@ class Runner:
         )
         context.emit(event)
         for warning in options.warnings:
-            context.emit(Diagnostic(level="warning", summary=warning))
+            context.emit(warning_event(warning))
 
     def _emit_finished(self, code: int, elapsed_s: float) -> None:
         statuses = {

@@ -73,7 +73,7 @@ def lint_playbook(
         yield from map(task.problem, _nested_items(task, playbook.vars))
         yield from map(task.problem, _login_environment(task))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
-            yield from map(task.problem, lint(task))
+            yield from map(task.warning, lint(task))
 
 
 def _special_tags(playbook: Playbook) -> Iterator[Problem]:

@@ -8,15 +8,14 @@ from typing import Literal
 
 from preflight.errors import Problem
 from preflight.text import escape_controls
+from preflight.warnings import NamedWarning
 from preflight_tui.command.shared.printing import print_error, print_json
 
 
 def report_problems(problems: Sequence[Problem], output: str | None) -> None:
     """Print problems to stderr, and also to stdout for a machine-readable ``output``."""
     if output == "json":
-        fields = ("file", "line", "column", "pointer", "message")
-        errors = [{name: getattr(problem, name) for name in fields} for problem in problems]
-        print_json({"errors": errors}, compact=True)
+        print_json({"errors": [problem_json(problem) for problem in problems]}, compact=True)
     elif output == "github":
         for problem in problems:
             print(annotation(problem, "error"))
@@ -30,6 +29,13 @@ def report_problems(problems: Sequence[Problem], output: str | None) -> None:
         print(not_checked_report([str(problem) for problem in problems]))
     for problem in problems:
         print_error(str(problem))
+
+
+def problem_json(problem: Problem) -> dict[str, object]:
+    """Return a problem's location and message, and for a warning its name as ``code``."""
+    names = ("file", "line", "column", "pointer", "message")
+    fields: dict[str, object] = {name: getattr(problem, name) for name in names}
+    return {**fields, "code": problem.name.value} if isinstance(problem, NamedWarning) else fields
 
 
 def annotation(problem: Problem, level: Literal["error", "warning"]) -> str:

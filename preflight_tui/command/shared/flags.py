@@ -12,6 +12,7 @@ from pathlib import Path
 
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.settings import Settings, parse_duration
+from preflight.project.warning_names import unknown_warning
 
 DEFAULT_CONCURRENCY = 32
 RUN_OUTPUTS = ("text", "json", "junit")
@@ -169,6 +170,7 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         help="print every task with its output, and every diff in full",
     )
     add("-q", "--quiet", action="store_true", help="print only warnings, failures and the summary")
+    add_warning_flag(parser)
     add(
         "--max-fail-lines",
         type=_int_at_least(0),
@@ -176,6 +178,18 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         help="print N lines of a failed task's output; 0: all",
     )
     add_output_flags(parser, outputs=outputs, console=True)
+
+
+def add_warning_flag(parser: ArgumentParser) -> None:
+    """Add ``--ignore-warning``."""
+    parser.add_argument(
+        "--ignore-warning",
+        type=_warning_names,
+        action="extend",
+        default=[],
+        metavar="NAMES",
+        help="ignore these warnings, even if the project makes them errors; repeatable",
+    )
 
 
 def add_rollout_flags(parser: ArgumentParser) -> None:
@@ -323,6 +337,14 @@ def _tags(text: str) -> list[str]:
     if not (tags := _comma_list(text)):  # perhaps a shell variable that is unset by mistake
         print("warning: an empty --tags is ignored, and leaves out no task", file=sys.stderr)
     return tags
+
+
+def _warning_names(text: str) -> list[str]:
+    names = _comma_list(text)
+    for name in names:
+        if error := unknown_warning(name):
+            raise ArgumentTypeError(error)
+    return names
 
 
 def _checked_by(parse: Callable[[str], object]) -> Callable[[str], str]:

@@ -38,6 +38,7 @@ def playbook_request(
         secret_vars=sources(args.secret_var),
         tags=args.tags,
         skip_tags=args.skip_tags,
+        ignored_warnings=getattr(args, "ignore_warning", ()),
         plugins=plugin_search(args),
     )
 
@@ -88,6 +89,7 @@ def _with_flags(request: Request, args: Namespace) -> Request:
         request,
         plugins=structs.replace(request.plugins, beside=beside),
         settings={**request.settings, **settings(args)},
+        ignored_warnings=sorted({*request.ignored_warnings, *getattr(args, "ignore_warning", ())}),
         rollout=rollout_options(args).over(request.rollout),
         if_busy=getattr(args, "if_busy", request.if_busy),
         cluster=getattr(args, "cluster", "") or request.cluster,

@@ -16,6 +16,7 @@ import msgspec
 from preflight.errors import ConfigError, PreflightError, Problem, sort_problems
 from preflight.project.rollout import RolloutOptions
 from preflight.system.spawn import module_command, run_child
+from preflight.warnings.names import with_name
 from preflight_tui.views.fleet import masked_leaves
 
 
@@ -75,6 +76,11 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
         if prepared is None:
             return Report(errors=findings(errors))
         errors += all_errors(prepared)
+        warnings: list[Problem] = []
+        try:
+            warnings = [] if errors else prepared.warning_policy.sift(all_warnings(prepared))
+        except ConfigError as exc:
+            errors = exc.problems
         has_targets = prepared.plans and any(file.targets for file in prepared.playbook.files)
         return Report(
             name=prepared.playbook.name,
@@ -85,7 +91,7 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),
             variables=_variables([plan.vars for plan in prepared.plans], prepared.playbook.vars),
             errors=findings(errors),
-            warnings=[] if errors else findings(all_warnings(prepared)),
+            warnings=findings([with_name(warning) for warning in warnings]),
         )
     except (ConfigError, PreflightError, OSError) as exc:
         return Report(errors=[Finding(str(exc))])

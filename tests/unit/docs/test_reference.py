@@ -10,6 +10,7 @@ import pytest
 
 from preflight.errors import Reason
 from preflight.events import Event
+from preflight.warnings import RETIRED, Warn
 from preflight_tui.command.parser import parse
 from preflight_tui.command.registry import COMMANDS, Command
 
@@ -23,6 +24,14 @@ def _rows(page: str) -> set[str]:
 
 def test_documented_error_codes_match_the_code() -> None:
     assert _rows("reference/errors.md") == set(Reason)
+
+
+def test_every_warning_has_an_entry_with_an_example() -> None:
+    text = (DOCS / "reference/warnings.md").read_text()
+    entries = re.findall(r"^### `(\w+)`\n(.*?)(?=^##|\Z)", text, re.MULTILINE | re.DOTALL)
+    assert sorted(name for name, _ in entries) == sorted(Warn)
+    assert [name for name, entry in entries if "`" not in entry] == []
+    assert RETIRED.isdisjoint(Warn)
 
 
 def test_every_event_is_in_the_reference() -> None:

@@ -27,6 +27,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import Savings
 from preflight.modules.support.script_output import expect
 from preflight.redaction import redact_old_text
+from preflight.warnings import NamedWarning
 
 P = TypeVar("P")
 S = TypeVar("S")
@@ -125,7 +126,9 @@ class StateModule(ABC, Generic[P, S]):
             for change in ctx.hide_replaced_secrets(changes)
         ]
 
-    def warnings(self, _params: P, _state: S, _diff: Diff, _ctx: TaskContext, /) -> Sequence[str]:
+    def warnings(
+        self, _params: P, _state: S, _diff: Diff, _ctx: TaskContext, /
+    ) -> Sequence[NamedWarning | str]:
         """Return warnings about a change that its author may not have meant."""
         return ()
 

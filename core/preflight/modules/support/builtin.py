@@ -18,6 +18,7 @@ from preflight.modules.support.elevation import Elevation
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
 from preflight.sources.digests import ListFolder
+from preflight.warnings import NamedWarning
 
 Category = Literal["files", "commands", "software", "accounts", "system", "checks"]
 
@@ -50,7 +51,7 @@ class Builtin(NamedTuple):
     """Its group in the manual's list of modules."""
     elevation: Elevation | None = None
     """The tasks that need administrator rights on Windows."""
-    lint: Callable[[TaskSpec], Iterable[str]] | None = None
+    lint: Callable[[TaskSpec], Iterable[NamedWarning | str]] | None = None
     """Yields warnings about a task, whose params are unrendered and may be invalid."""
     effects: Callable[[Args], Effects] = undeclared
     """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""

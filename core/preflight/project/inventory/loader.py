@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -23,7 +23,9 @@ from preflight.project.selection import Selection, is_pattern, matches_any
 from preflight.project.settings import ProjectSettings, SecretsConfig
 from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override
+from preflight.project.warning_names import unknown_warning
 from preflight.project.watch import WatchConfig, without_addresses
+from preflight.warnings import Level
 
 _CONTROLLER = HOST_PREFIX + LOCALHOST.name
 _UNRENDERED_SECTIONS = ("facts", "plugins", "secrets", "settings", "watch")
@@ -53,6 +55,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     watch: WatchConfig = WatchConfig()
     watch_problems: list[Problem] = []
     warnings: list[Problem] = []
+    warning_levels: dict[str, Level] = {}  # the key `warnings`
     paths: list[Path] = []
     sources: list[Source] = []
 
@@ -76,6 +79,7 @@ class RawProject(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     secrets: SecretsConfig | None = None
     plugins: dict[str, _GitReference] | None = None
     settings: ProjectSettings = ProjectSettings()
+    warnings: dict[str, Level] | None = None
     watch: WatchConfig | None = None
     inventory: RawInventory | msgspec.UnsetType | None = msgspec.UNSET  # None: all commented out
 
@@ -99,6 +103,7 @@ def find_project(start: Path) -> Project:
 def read_project(folder: Path, source: Source) -> Project:
     """Load a project from its parsed ``preflight.yml``. Raises :class:`ConfigError`."""
     config = _read_config(source)
+    _check_warning_names(config.warnings or {}, source)
     inventory = read_inventory(folder, source, config.inventory or RawInventory())
     secrets = config.secrets or SecretsConfig()
     watch = config.watch or WatchConfig()
@@ -125,6 +130,7 @@ def read_project(folder: Path, source: Source) -> Project:
         watch=watch,
         watch_problems=watch_problems,
         warnings=[*inventory.warnings, *templates, *watch_problems],
+        warning_levels=config.warnings or {},
         paths=inventory.paths,
         sources=inventory.sources,
     )
@@ -140,6 +146,14 @@ def _read_config(source: Source) -> RawProject:
         errors = map(_misplaced_key_hint, violations(document, RawProject, templates=False))
         problems = [source.problem(error.message, error.path, key=error.key) for error in errors]
         raise ConfigError(sort_problems(problems)) from exc
+
+
+def _check_warning_names(names: Iterable[str], source: Source) -> None:
+    errors = {name: error for name in names if (error := unknown_warning(name))}
+    if errors:
+        raise ConfigError(
+            [source.problem(error, ("warnings", name), key=True) for name, error in errors.items()]
+        )
 
 
 def _misplaced_key_hint(violation: Violation) -> Violation:

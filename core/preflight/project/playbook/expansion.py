@@ -49,6 +49,7 @@ class Expansion:
         """Add the steps of the playbook or of the action ``outer``; all depend on ``needs``."""
         prefix = f"{outer.key}/" if outer else ""
         triggers, tags = (outer.on_change, outer.tags) if outer else ([], [])
+        ignored_warnings = outer.ignored_warnings if outer else []
         for step in steps:
             spec, start = step.spec, len(self._tasks)
             spec = replace(
@@ -58,6 +59,7 @@ class Expansion:
                 # A step's own triggers suffice: its siblings only run if the action was triggered.
                 on_change=[prefix + sibling for sibling in spec.on_change] or triggers,
                 tags=list(dict.fromkeys([*tags, *spec.tags])),
+                ignored_warnings=[*ignored_warnings, *spec.ignored_warnings],
                 action=outer,
             )
             if len(self._spans) >= _MAX_TASKS:
@@ -94,6 +96,7 @@ class Expansion:
             on_change=spec.on_change,
             tags=spec.tags,
             ignore_errors=spec.ignore_errors,
+            ignored_warnings=spec.ignored_warnings,
             background=spec.background,
             outer=spec.action,
             file=spec.file,

@@ -18,6 +18,7 @@ from preflight.project.root import project_of
 from preflight.project.templating.inputs import Inputs
 from preflight.system import packed
 from preflight.system.paths import resolve_path
+from preflight.warnings import NamedWarning
 
 HEALTH_PREFIX = "health:"
 """Starts the key of a health check. No other key has a colon."""
@@ -83,6 +84,7 @@ class Action(msgspec.Struct, frozen=True, kw_only=True):
     on_change: list[str] = []
     tags: list[str] = []
     ignore_errors: bool = False
+    ignored_warnings: list[str] = []  # with those of the enclosing actions
     background: bool = False
     outer: Action | None = None
     file: Path = Path()
@@ -97,6 +99,10 @@ class Action(msgspec.Struct, frozen=True, kw_only=True):
         """Return a problem located at the task that uses this action."""
         file = str(self.file) if self.file.name else ""  # legacy bundles have no source file
         return Problem(f"task {self.name!r}: {message}", file=file, line=self.line)
+
+    def warning(self, warning: NamedWarning | str) -> Problem:
+        """Return ``warning`` located at this task, which may ignore it."""
+        return _task_warning(self, warning)
 
 
 class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
@@ -130,6 +136,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     on_change: list[str] = []
     tags: list[str] = []
     ignore_errors: bool = False
+    ignored_warnings: list[str] = []  # with those of the enclosing actions
     become: dict[str, object] | None = None
     timeout: float | None = None
     retries: int = 0
@@ -207,6 +214,18 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         """Return a problem located at this task."""
         file = str(self.file) if self.file.name else ""  # legacy bundles have no source file
         return Problem(f"task {self.name!r}: {message}", file=file, line=self.line)
+
+    def warning(self, warning: NamedWarning | str) -> Problem:
+        """Return ``warning`` located at this task, which may ignore it."""
+        return _task_warning(self, warning)
+
+
+def _task_warning(task: TaskSpec | Action, warning: NamedWarning | str) -> Problem:
+    if isinstance(warning, str):
+        return task.problem(warning)
+    is_waived = warning.name in task.ignored_warnings
+    about_task = NamedWarning(warning.name, warning.text, tasks=[task.name], is_waived=is_waived)
+    return about_task.at(task.problem(""))
 
 
 def playbook_folders(playbook: Path) -> Sequence[Path]:

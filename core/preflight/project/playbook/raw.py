@@ -16,6 +16,7 @@ from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import Violation, violations
 from preflight.project.settings import Duration
 from preflight.project.templating.inputs import Input
+from preflight.project.warning_names import unknown_warning
 
 _KEY_HINTS = KEYWORD_HINTS | {
     "facts": "define custom facts in preflight.yml",
@@ -24,6 +25,7 @@ _KEY_HINTS = KEYWORD_HINTS | {
     "inventory": "it belongs in preflight.yml",
     "targets": "only a playbook has targets: set them above 'tasks', or use 'when'",
     **dict.fromkeys(PARSERS, "it belongs under a playbook's 'rollout'"),
+    "warnings": "it belongs in preflight.yml; a task has 'ignore_warnings'",
     "vars": "tasks have no variables: define them above 'tasks'",
 }
 _ACTION_KEY_HINTS = _KEY_HINTS | {
@@ -103,6 +105,7 @@ class RawTask(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     on_change: list[str] | str = []
     tags: list[str] | str = []
     ignore_errors: bool = False
+    ignore_warnings: list[str] | str = []
     always: bool = False
     become: bool | dict[str, object] | None = None
     timeout: Duration | None = None
@@ -150,6 +153,8 @@ def task_violations(
     for key in needs_value:
         if key in fields and (fields[key] is None or (key != "for_each" and fields[key] == [])):
             errors.append(Violation((key,), "is empty: set a value, or remove the key"))
+    unknown = filter(None, map(unknown_warning, split_names(fields.get("ignore_warnings"))))
+    errors += (Violation(("ignore_warnings",), message) for message in unknown)
     if isinstance(fields.get("always"), list):  # Ansible's section of a block
         message = "takes no tasks: list them after the others, each with `always: true`"
         errors = [error for error in errors if error.path[:1] != ("always",)]

@@ -147,6 +147,7 @@ class StepReader:
             on_change=_references(parsed.on_change),
             tags=split_names(parsed.tags),
             ignore_errors=parsed.ignore_errors,
+            ignored_warnings=split_names(parsed.ignore_warnings),
             always=parsed.always,
             timeout=parse_duration(parsed.timeout) if parsed.timeout else None,
             retries=parsed.retries,

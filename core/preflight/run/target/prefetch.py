@@ -89,7 +89,7 @@ class CheckPrefetcher:
         # The result may become stale, so a check that warns is repeated in its turn.
         warned: set[int] = set()
 
-        def note_warning(position: int, _message: str) -> None:
+        def note_warning(position: int, _warning: object) -> None:
             warned.add(position)
 
         batch = [prepared]

@@ -43,7 +43,7 @@ def classify_failure(
     """
     if exc.reason is Reason.UNKNOWN_VALUE:
         return "ignored", exc
-    if exc.reason in (Reason.NOT_AS_REVIEWED, Reason.HALTED):
+    if exc.reason in (Reason.NOT_AS_REVIEWED, Reason.HALTED, Reason.WARNING_AS_ERROR):
         return "failed", exc
     paths = (exc.obstacle,) if exc.obstacle else exc.depends_on
     is_about_result = exc.reason is Reason.UNHEALTHY or (

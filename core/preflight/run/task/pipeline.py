@@ -19,6 +19,7 @@ from collections.abc import Awaitable, Callable, Sequence
 import msgspec
 from msgspec.structs import replace
 
+from preflight.errors import PreflightError
 from preflight.events import Status
 from preflight.interfaces.module import (
     Item,
@@ -59,6 +60,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
         self.reporter.start()
         await self.scheduler.check(self._checked)
+        self.ctx.warning_gate.admit(self.ctx.target.name)
         await self.review.conclude(self.ctx)
         self.reporter.end_phase()
 
@@ -106,6 +108,11 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                     self._applied(replace(result, changed=False))
                     return
                 state = second_check.state  # read under the lock, so it is current
+                try:
+                    ctx.warning_gate.admit(ctx.target.name)
+                except PreflightError as exc:
+                    self._applied(ItemResult(index=item.index, failure=exc))
+                    return
             await apply_item(
                 item,
                 self.module,

@@ -326,6 +326,8 @@ class TaskRun:
             on_picture=context.on_picture,
             on_result=self._results.record,
             run_builtin=partial(_run_builtin, context.modules),
+            warning_gate=context.warning_gate,
+            ignored_warnings=self._spec.ignored_warnings,
         )
 
     def _item_context(self, ctx: TaskContext, index: int) -> TaskContext:

@@ -1,0 +1,149 @@
+"""The user can ignore a warning by its name, or make it an error."""
+
+import json
+
+import pytest
+
+from tests.support.command import preflight
+
+_TAG = "inline_template_tag"
+_HOSTS = "inventory: {hosts: [{name: pc1, transport: local}, {name: pc2, transport: local}]}\n"
+
+
+def _project(folder, tasks, warnings="{}", more=""):
+    (folder / "preflight.yml").write_text(f"{_HOSTS}warnings: {warnings}\n{more}")
+    (folder / "site.yml").write_text("tasks:\n" + "".join(f"  - {task}\n" for task in tasks))
+
+
+def _page(folder, name="page", more=""):
+    file = f"{{dest: {folder / name}, content: '{{% if a %}}b{{% endif %}}'}}"
+    return f"{{name: {name}, file: {file}{more}}}"
+
+
+def _script(folder, *, warns_in, text="dim lamp", more=""):
+    """A command that creates ``made``, and warns in its check or in its apply."""
+    warn = f"echo 'preflight-warning: {text}' >&2; "
+    check, apply = (warn, "") if warns_in == "check" else ("", warn)
+    shell = {"script": f"{apply}touch {folder}/made", "unless": ["sh", "-c", f"{check}false"]}
+    return f"{{name: lamp, shell: {json.dumps(shell)}{more}}}"
+
+
+def _codes(out):
+    events = map(json.loads, out.splitlines())
+    return {(e["level"], e["code"]) for e in events if e["type"] == "diagnostic"}
+
+
+@pytest.mark.parametrize("output", ["text", "markdown", "junit"])
+def test_warning_of_several_tasks_and_targets_appears_once_with_its_name(tmp_path, output):
+    lamp = _script(tmp_path, warns_in="check")
+    _project(tmp_path, [_page(tmp_path, "a"), _page(tmp_path, "b"), lamp, lamp])
+    out = preflight(tmp_path, "check", "site.yml", "--output", output).out.replace("\\", "")
+    assert (out.count(f"[{_TAG}]"), out.count("dim lamp [from_script]")) == (1, 1), out
+    assert "tasks 'a', 'b': " in out
+
+
+@pytest.mark.parametrize(
+    ("text", "name"), [("note: dim", "from_script"), (f"{_TAG}: raw tag", _TAG)]
+)
+def test_script_names_its_warning_or_gets_the_general_name(tmp_path, text, name):
+    _project(tmp_path, [_script(tmp_path, warns_in="check", text=text)])
+    out = preflight(tmp_path, "check", "site.yml", "--output", "json").out
+    assert _codes(out) == {("warning", name)}
+
+
+def test_strict_validation_respects_each_way_to_ignore(tmp_path):
+    def code(*flags):
+        return preflight(tmp_path, "validate", "--strict", "site.yml", *flags).code
+
+    _project(tmp_path, [_page(tmp_path)])
+    assert (code(), code("--ignore-warning", _TAG)) == (2, 0)
+    _project(tmp_path, [_page(tmp_path)], f"{{{_TAG}: ignore}}")
+    assert code() == 0
+    ignoring = _page(tmp_path, more=f", ignore_warnings: {_TAG}")
+    _project(tmp_path, [ignoring], f"{{{_TAG}: error}}")
+    assert code() == 0
+    _project(tmp_path, [ignoring, _page(tmp_path, "other")])
+    assert code() == 2
+
+
+def test_task_ignores_the_warnings_of_its_action(tmp_path):
+    (action := tmp_path / "actions/page").mkdir(parents=True)
+    tasks = [_page(tmp_path), _script(tmp_path, warns_in="check")]
+    (action / "action.yml").write_text(f"tasks: [{', '.join(tasks)}]")
+    _project(tmp_path, [f"{{uses: page, ignore_warnings: [{_TAG}, from_script]}}"])
+    outcome = preflight(tmp_path, "check", "site.yml", "--output", "json")
+    assert (outcome.code, _codes(outcome.out)) == (0, set())
+
+
+def test_error_in_the_playbook_stops_before_any_target(tmp_path):
+    _project(tmp_path, [_script(tmp_path, warns_in="apply"), _page(tmp_path)], f"{{{_TAG}: error}}")
+    outcome = preflight(tmp_path, "apply", "site.yml", "--output", "json")
+    assert (outcome.code, json.loads(outcome.out)["errors"][0]["code"]) == (2, _TAG)
+    assert not (tmp_path / "made").exists()
+    assert not list(tmp_path.glob(".preflight/runs/*/events.ndjson"))
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes", "2"], ["--waves", "1,rest"]])
+def test_error_in_a_check_prevents_the_change_despite_ignore_errors(tmp_path, flags):
+    task = _script(tmp_path, warns_in="check", more=", ignore_errors: true")
+    _project(tmp_path, [task], "{from_script: error}")
+    outcome = preflight(tmp_path, "apply", "site.yml", *flags)
+    assert (outcome.code, "warning_as_error" in outcome.out) == (1, True), outcome
+    assert not (tmp_path / "made").exists()
+    assert preflight(tmp_path, "retry", "--ignore-warning", "from_script").code == 0
+    assert (tmp_path / "made").exists()
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
+@pytest.mark.parametrize("is_last", [True, False])
+def test_error_in_an_apply_fails_the_run_and_stops_the_next_task(tmp_path, flags, is_last):
+    later = [] if is_last else [f"directory: {{path: {tmp_path / 'later'}}}"]
+    _project(tmp_path, [_script(tmp_path, warns_in="apply"), *later], "{from_script: error}")
+    outcome = preflight(tmp_path, "apply", "site.yml", *flags)
+    assert (outcome.code, "dim lamp [from_script, set to error]" in outcome.out) == (1, True)
+    assert not (tmp_path / "later").exists()
+
+
+def test_review_keeps_the_flag_of_its_check(tmp_path):
+    _project(tmp_path, [_page(tmp_path)], f"{{{_TAG}: error}}")
+    flags = ["-t", "pc1", "--save", "review.json", "--ignore-warning", _TAG]
+    assert preflight(tmp_path, "check", "site.yml", *flags).code == 0
+    assert preflight(tmp_path, "apply", "--reviewed", "review.json").code == 0
+    assert (tmp_path / "page").exists()
+
+
+def test_reviewed_apply_obeys_an_error_that_was_set_after_the_check(tmp_path):
+    tasks = [_script(tmp_path, warns_in="check")]
+    _project(tmp_path, tasks)
+    assert preflight(tmp_path, "check", "site.yml", "--save", "review.json").code == 0
+    _project(tmp_path, tasks, "{from_script: error}")
+    outcome = preflight(tmp_path, "apply", "--reviewed", "review.json")
+    assert (outcome.code != 0, "set to error" in outcome.out) == (True, True), outcome
+    assert not (tmp_path / "made").exists()
+
+
+def test_bundle_keeps_the_decisions_of_its_project_and_tasks(tmp_path):
+    page = _page(tmp_path, more=f", ignore_warnings: {_TAG}")
+    levels = f"{{from_script: error, {_TAG}: error}}"
+    _project(tmp_path, [page, _script(tmp_path, warns_in="check")], levels)
+    staged = preflight(tmp_path, "stage", "site.yml", "-t", "pc1")
+    assert staged.code == 0, staged
+    (bundle,) = tmp_path.rglob("*pc1*.zip")
+    (tmp_path / "preflight.yml").write_text("")
+    outcome = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "pc1")
+    assert (outcome.code, "warning_as_error" in outcome.out) == (1, True), outcome
+    assert ((tmp_path / "page").exists(), (tmp_path / "made").exists()) == (True, False)
+
+
+def test_misspelt_name_gets_a_suggestion(tmp_path):
+    expected = f"unknown warning 'inline_templat_tag'; did you mean '{_TAG}'?"
+    _project(tmp_path, [_page(tmp_path)], "{inline_templat_tag: error}")
+    assert expected in preflight(tmp_path, "validate", "site.yml").err
+    _project(tmp_path, [_page(tmp_path, more=", ignore_warnings: [inline_templat_tag]")])
+    assert expected in preflight(tmp_path, "validate", "site.yml").err
+    flags = ["--ignore-warning", "inline_templat_tag"]
+    assert expected in preflight(tmp_path, "check", "site.yml", *flags).err
+
+
+def test_help_explains_a_warning(tmp_path):
+    assert "content_template" in preflight(tmp_path, "help", _TAG).out
