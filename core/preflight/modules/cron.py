@@ -16,9 +16,9 @@ target needs cron and its `crontab` program.
 
 ## Jobs
 
-Each job is marked with the comment `# preflight: NAME`. If the same line exists, or an Ansible
-job of that name, the task uses it instead of adding another. It also restores a job that
-someone has commented out.
+Each job is marked with the comment `# preflight: NAME`. If the crontab already has the same line,
+or a job of that name from Ansible, the task takes it over instead of adding a second one. It also
+restores a job that someone has commented out.
 
 `job` runs in `sh`, with a short `PATH`. The task escapes `%`, which cron treats specially.
 

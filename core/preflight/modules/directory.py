@@ -10,8 +10,8 @@
 ## Parents
 
 Missing parent folders are created. They normally belong to the account that runs the task, like
-`/srv/media` in the example. They get the task's `owner` and `group` only inside a folder that
-already belongs to that owner.
+`/srv/media` in the example. But if the existing folder above them already belongs to the task's
+`owner`, they get the task's `owner` and `group` too.
 
 What root creates in an account's home belongs to that account, unless you set `owner`, `group` or a
 file's private `mode`, or the folder above is root's.

@@ -18,10 +18,11 @@ An existing file keeps its mode, owner and group unless you set them. A new file
 or 0755 if its source is executable. Set a `mode` if the source is private or
 [holds a secret](../secrets.md#files-with-a-secret-in-them).
 
-Without `mode`, a `#!` script or Linux program [becomes executable](sync.md#permissions) once its
-source is.
+If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
+[makes its copy executable](sync.md#permissions) too. That does not happen if the task has a `mode`.
 
-As with `chown`, a new `owner` or `group` clears setuid and setgid, unless `mode` sets them.
+Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
+them, include them in `mode`.
 
 A new file [in a home](directory.md#parents) belongs to that home's account.
 

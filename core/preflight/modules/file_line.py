@@ -25,9 +25,9 @@ If several lines match, the last one is replaced, unless you set `match`.
 If `like` finds only a line that is commented out with `#` or `;`, that
 line is replaced.
 
-The rule is different if the new line does not match the pattern, as with `like: port=*` and
-`line: listen=80`. Then all matching lines except comments are replaced at once, so that the next
-run has nothing left to change.
+Your new line may not match the pattern itself, as with `like: port=*` and `line: listen=80`. If
+only the last `port=` line were replaced, the next run would find another one. So in this case, all
+matching lines except comments are replaced at once.
 
 With `after` or `before`, the task looks
 [near that place](../../internals/mechanics.md#where-file_line-looks) first. If the only match is
@@ -40,8 +40,8 @@ LightDM's heading `[Seat:*]` is never treated as a wildcard.
 
 In sshd's configuration, the lines below `Match` apply only to some logins. So the task prefers a
 line above the first `Match`. To edit inside a block, name its heading, as in
-`after: Match User kiosk`. Indenting your line or setting the param `match` also turns the
-preference off.
+`after: Match User kiosk`. If you indent your `line`, or set the param `match`, the task treats all
+lines of the file alike.
 
 ## Blocks
 

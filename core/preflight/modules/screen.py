@@ -26,8 +26,9 @@ capturing at the first good frame.
 
 `motion` needs to see the picture change three times, so that a player that freezes just after
 starting does not pass. The first change must come within `frames` captures. For slides that last 20
-seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the `timeout` comes first,
-one change passes, with a warning.
+seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout` ends the
+wait for three changes, a single change is enough to pass. You then get a warning, because a freeze
+cannot be ruled out.
 
 ## Comparing with a picture
 
@@ -54,8 +55,7 @@ The target needs the same tools as for [screenshots](../../guides/fleet.md#scree
 capturing another account's session needs sudo. If a capture fails,
 so does the task, and the target's health is unknown.
 
-All monitors form one frame. The console shows the latest. A thumbnail is recorded in a
-[rollout](../../guides/waves.md#in-the-console).
+If the target has several monitors, they are captured together as one frame. The console shows the latest frame. During a [rollout](../../guides/waves.md#in-the-console), a thumbnail is also saved in the run's record.
 """
 
 from __future__ import annotations

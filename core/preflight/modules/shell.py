@@ -43,9 +43,13 @@ renames the file on success.
 
 ## Background processes
 
-Background processes, even with `nohup`, are killed with a warning when the command exits. Make
-the program a [service](service.md), or an [app](../apps.md) if it has a window. Daemons survive,
-as does `setsid PROGRAM >/dev/null 2>&1 &`. Without the redirection, printing kills it.
+When the command exits, the processes that it left in the background are killed, with a warning.
+`nohup` does not prevent that. To keep a program running, make it a [service](service.md), or an
+[app](../apps.md) if it has a window.
+
+A daemon that detaches itself survives. So does a program that you start with
+`setsid PROGRAM >/dev/null 2>&1 &`. Keep that redirection, or the program dies as soon as it prints
+something.
 
 ## On Windows
 

@@ -5,7 +5,8 @@
   symlink: {path: /opt/player/current, to: releases/2.4}
 ```
 
-On POSIX, the link is switched atomically. `force` allows a missing destination without a warning.
+On POSIX, the link is switched atomically. If the destination does not exist, the link is still
+created, with a warning. Set `force` if that is intended.
 
 ## On Windows
 

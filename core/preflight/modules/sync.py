@@ -14,12 +14,17 @@
 
 ## Permissions
 
-Each file gets the [permissions](file.md#permissions) that `file` would give it. If all source
-files are private, there is no warning. A new file inherits its folder's default ACL and setgid
-group.
+Each file gets the [permissions](file.md#permissions) that `file` would give it. So without `mode`,
+every account can read a new file, even if only you can read its source. You get a warning about
+such files, except when the whole source is private. A new file inherits its folder's default ACL
+and setgid group.
 
-Without `mode`, a file becomes executable once its source is, unless another task names it or the
-source's disk makes everything executable.
+If you run `chmod +x` on a source file, the next apply makes its copy executable too. There are
+three exceptions:
+
+- The task has a `mode`.
+- Another task of the playbook changes that file, and so may set its mode.
+- The source's disk shows every file as executable, as a FAT stick does.
 
 A replaced file keeps its [ACL](../posix-targets.md#writing-files), unless you set `mode`.
 

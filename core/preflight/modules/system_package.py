@@ -11,13 +11,17 @@
 ```
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
-of them, or alone. Recommended packages are left out; with apt, the result names them.
+of them, or alone. Packages that are merely recommended are not installed. With apt, the task's
+result names them, so that you can add those that you need.
 
 ## Keep a version
 
-`upgrade` skips every package that has a `version` in the same playbook. To keep automatic updates
-and other playbooks away too, write `{name: player, version: "2.4", hold: true}`. A new `version`
-is installed even if the package is held, and the hold stays.
+If a task gives a package a `version`, an `upgrade` in the same playbook leaves that package alone.
+Automatic updates and other playbooks can still upgrade it. To prevent that too, *hold* it:
+`{name: player, version: "2.4", hold: true}`.
+
+To move a held package to another version, just change `version`. The task installs it, and the hold
+stays.
 
 ## The diff
 
@@ -35,7 +39,8 @@ current index, so they always update it, and fail if they cannot.
 
 ## Cleaning up
 
-`autoremove` spares the packages that the task lists, and those that are `present` in other tasks.
+`autoremove` spares the packages that this task lists, and those that other tasks of the playbook
+install.
 
 With apt, `purge` also deletes the leftover configuration of an `absent` package that is already
 uninstalled. With dnf, `purge` has no effect: dnf always deletes unmodified configuration files, and
