@@ -55,7 +55,9 @@ The target needs the same tools as for [screenshots](../../guides/fleet.md#scree
 capturing another account's session needs sudo. If a capture fails,
 so does the task, and the target's health is unknown.
 
-If the target has several monitors, they are captured together as one frame. The console shows the latest frame. During a [rollout](../../guides/waves.md#in-the-console), a thumbnail is also saved in the run's record.
+If the target has several monitors, they are captured together as one frame. The console shows the
+latest frame. During a [rollout](../../guides/waves.md#in-the-console), a thumbnail is also saved in
+the run's record.
 """
 
 from __future__ import annotations
