@@ -38,8 +38,8 @@ from preflight.modules.support.transfer.links import fill_links
 from preflight.modules.support.transfer.other_tasks import (
     managed_by_others,
     overwrite_warnings,
+    set_by_others,
     shared_folder_warnings,
-    written_later,
 )
 from preflight.modules.support.transfer.plan import SyncPlan, files_at_risk
 from preflight.modules.support.transfer.posix import PosixFolders
@@ -283,7 +283,7 @@ async def compare(
         plan.treat_as_build(
             owned.keys() - taken_over, unedited, is_recorded=installed == build.wanted
         )
-    overridden = written_later(goal, items, dest, permissions, ctx)
+    overridden = set_by_others(goal, items, dest, permissions, ctx)
     for name, item in items.items():
         if name in overridden:
             plan.leave_content(name, overridden[name])

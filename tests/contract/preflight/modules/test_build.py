@@ -267,16 +267,35 @@ async def test_database_is_replaced_and_saved_together_with_its_journals(app):
     assert query(app.dest / "v.db", "select * from t") == b"[(1,)]\n"
 
 
-async def test_default_in_the_build_does_not_restart_the_app_again(app):
+@pytest.mark.parametrize(
+    ("module", "params", "comes_first"),
+    [
+        ("file", {"content": "own\n"}, False),
+        ("file", {"content": "own\n"}, True),
+        ("file_line", {"line": "own", "create": True}, True),
+    ],
+)
+async def test_file_that_a_task_sets_beats_the_default_in_the_build(
+    app, module, params, comes_first
+):
     app.build({"settings": b"default"})
-    tasks = [
-        {"sync": {**app.task, "src": "build", "build": True}},
-        {"file": {"dest": f"{app.dest}/settings", "content": "own"}},
-    ]
+    app.dest.mkdir()
+    own = {module: {"dest" if module == "file" else "path": f"{app.dest}/settings", **params}}
+    build = {"sync": {**app.task, "src": "build", "build": True}}
+    tasks = [own, build] if comes_first else [build, own]
     for status in "changed", "ok":
         results = await run_tasks(LocalTarget("here"), app.folder, *tasks)
         assert [result.status for result in results] == [status, status]
+        assert files_in(app.dest) == {"start": b"go", "settings": b"own\n"}
     assert (app.calls().count("hold"), app.saved.exists()) == (1, False)
+
+    app.build({"settings": b"new default", "start": b"go on"})
+    await run_tasks(LocalTarget("here"), app.folder, *tasks)
+    assert files_in(app.dest) == {"start": b"go on", "settings": b"own\n"}
+
+    await run_tasks(LocalTarget("here"), app.folder, build)
+    assert files_in(app.dest)["settings"] == b"new default"
+    assert [*files_in(app.saved).values()] == [b"own\n"]
 
 
 async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):

@@ -6,7 +6,7 @@ Commands do not count: sparing the path in ``creates`` would stop them from runn
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import dropwhile
+from itertools import takewhile
 from typing import cast
 
 from msgspec.structs import replace
@@ -58,12 +58,14 @@ def is_named_by_others(path: str, ctx: TaskContext) -> bool:
     return path_resource(path) in {change.resource for each in others for change in each.changes}
 
 
-def written_later(
+def set_by_others(
     goal: Goal, items: Items, dest: Tree, permissions: Permissions, ctx: TaskContext
 ) -> dict[str, Permissions]:
-    """Return the differing files whose whole content a later task is certain to set.
+    """Return the differing files whose content is left to another task.
 
-    Each comes with those of this task's ``permissions`` that the later one does not override.
+    That is a later task which is certain to set all of it. A build's files are only defaults, so
+    they also yield to an earlier task. Each file comes with those of this task's ``permissions``
+    that the other one does not override.
     """
     names = {
         _resource(goal, name): name
@@ -75,14 +77,24 @@ def written_later(
     found: dict[str, Permissions] = {}
     if not names or ctx.transfers.has_old_review:
         return found
-    for effects in dropwhile(lambda each: not _is_own(each, ctx), ctx.planned_effects()):
+
+    def leave_to(effects: Effects) -> None:
+        aspects = {claim.aspect for claim in effects.claims or ()}
+        unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
+        for change in effects.changes:
+            if change.verb == "writes" and change.resource in names:
+                found[names[change.resource]] = replace(permissions, **unset)
+
+    planned = ctx.planned_effects()
+    earlier = list(takewhile(lambda each: not _is_own(each, ctx), planned))
+    for effects in earlier if goal.build else ():
+        if _may_change_content(effects):
+            leave_to(effects)
+    for effects in planned[len(earlier) :]:
         for read in effects.reads:  # it needs the source's version
             names.pop(read.resource, None)
-        for change in effects.changes:
-            if change.verb == "writes" and change.resource in names and _is_certain(effects):
-                aspects = {claim.aspect for claim in effects.claims or ()}
-                unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
-                found[names[change.resource]] = replace(permissions, **unset)
+        if _is_certain(effects):
+            leave_to(effects)
     return found
 
 
@@ -93,8 +105,7 @@ def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list
     written = {
         change.resource
         for effects in ctx.planned_effects()
-        if effects.shares_file or _sets_content(effects)
-        if _is_enabled(effects, if_unknown=True)
+        if _may_change_content(effects)
         for change in effects.changes
     }
     names = [repr(f"/{name}") for name in sorted(replaced) if _resource(goal, name) in written]
@@ -116,6 +127,10 @@ def _sets_content(effects: Effects) -> bool:
         if claim.aspect == CONTENT and claim.subject[0] == "path" and not effects.shares_file
         for _, value in cast("list[tuple[str, object]]", claim.value)
     )
+
+
+def _may_change_content(effects: Effects) -> bool:
+    return (effects.shares_file or _sets_content(effects)) and _is_enabled(effects, if_unknown=True)
 
 
 def _is_certain(effects: Effects) -> bool:
