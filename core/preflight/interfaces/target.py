@@ -105,6 +105,7 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     sudo: bool = False
     boot_id: str = ""
     mac: str = ""  # of the machine's main network adapter, for Wake-on-LAN
+    has_launcher: bool = False  # the machine runs apps, and this login can tell them of a change
     unelevated: bool = False  # a local Windows run without administrator rights
 
 

@@ -22,6 +22,7 @@ from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase, TargetReady
 from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
+from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.planner import TargetPlan
 from preflight.project.templating.derived import DerivedSecrets
@@ -143,6 +144,9 @@ class TargetRun:
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
         await self._run_pass(tasks)
         await self._settle_note()
+        if tasks.may_have_changed:
+            announce = partial(announce_change, context.target, plan.tasks, tasks.outcomes.statuses)
+            await self._unless_cancelled(announce)
 
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart

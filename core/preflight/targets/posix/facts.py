@@ -35,6 +35,7 @@ elif command -v dnf >/dev/null 2>&1; then add package_manager dnf
 fi
 [ -d /run/systemd/system ] && add init systemd
 command -v sudo >/dev/null 2>&1 && add sudo yes
+[ -w /etc/preflight/changed ] && add launcher yes
 command -v gzip >/dev/null 2>&1 && add gzip yes
 read -r value <$sysctl/random/boot_id && add boot_id "$value"
 read -r value </etc/machine-id && add machine_id "$value"
@@ -161,6 +162,7 @@ def parse_probe(text: str) -> Probe:
             sudo=values.get("sudo") == "yes",
             boot_id=boot_id,
             mac=values.get("mac", ""),
+            has_launcher="launcher" in values,
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
         has_gzip="gzip" in values,

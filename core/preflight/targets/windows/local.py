@@ -39,7 +39,9 @@ class LocalWindowsTarget(WindowsTarget):
     async def __aenter__(self) -> LocalWindowsTarget:
         await super().__aenter__()
         hello = (await self._session(None)).hello
-        self.account = Account(unelevated=hello.get("elevated") is False)
+        self.account = Account(
+            unelevated=hello.get("elevated") is False, has_launcher=self.account.has_launcher
+        )
         return self
 
 

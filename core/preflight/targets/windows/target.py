@@ -69,7 +69,9 @@ class WindowsTarget:
         async with self._naming_blocks():
             hello = (await self._session(None)).hello
         self.info = parse_info(hello)
-        self.account = Account(mac=str(hello.get("mac", "")))
+        self.account = Account(
+            mac=str(hello.get("mac", "")), has_launcher=hello.get("has_launcher") is True
+        )
         if hello.get("has_write_filter"):
             self._notices += await write_filter_warnings(self, self.name)
         return self

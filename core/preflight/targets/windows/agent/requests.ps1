@@ -46,6 +46,7 @@ function Send-Hello([object]$Request) {
         user = [Environment]::UserName
         elevated = Test-Elevated
         has_write_filter = [IO.File]::Exists("$env:SystemRoot/System32/uwfmgr.exe") -or [IO.File]::Exists("$env:SystemRoot/Sysnative/uwfmgr.exe")
+        has_launcher = [IO.File]::Exists("$env:ProgramFiles/Preflight Apps/changed")
         profile = "$env:USERPROFILE"
         hostname = [Environment]::MachineName
         mac = [string](Get-MainMacAddress)
