@@ -150,7 +150,7 @@ class Waves:
         return sorted(
             name
             for name, before in self.before.items()
-            if before.verdict == latest[name].verdict == "unhealthy"
+            if before.verdict == latest[name].verdict == "unhealthy" and not is_not_set_up(before)
         )
 
     def needs_soak(self, target: str) -> bool:
@@ -285,3 +285,8 @@ def list_names(names: Sequence[str]) -> str:
     """Join the first few names, and count the others."""
     more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
     return ", ".join(map(plain, names[:_MAX_NAMES])) + more
+
+
+def is_not_set_up(health: HealthChecked) -> bool:
+    """Return whether a check lacks its command, which a first rollout has yet to bring."""
+    return any(check.is_premature and not check.ignored for check in health.checks)

@@ -367,6 +367,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     """The result of one health check. An ``ignored`` failure does not affect the verdict.
 
     A loop has ``items``, whose ``key`` is a digest of the item and whose ``name`` is its label.
+    ``is_premature``: before a rollout's change, its command could not be started at all.
     ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
     """
 
@@ -378,6 +379,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     items: list["CheckOutcome"] = []
     digest: str = ""
     is_new: bool = False
+    is_premature: bool = False
 
 
 class HealthStarted(Event, frozen=True, kw_only=True, tag="health_started"):

@@ -55,7 +55,7 @@ from preflight_tui.command.shared.activity import Activity
 from preflight_tui.command.shared.colours import paint
 from preflight_tui.command.shared.report.next_command import Invocation
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.command.shared.report.text import report_lines, without_causes
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.clock import format_duration, time_of_day
 from preflight_tui.views.differences import is_conditional
@@ -73,7 +73,7 @@ from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_out
 from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.script_run import OneTask, is_script
 from preflight_tui.views.warnings import RunWarning, Warnings
-from preflight_tui.views.waves import list_names
+from preflight_tui.views.waves import is_not_set_up, list_names
 from preflight_tui.views.wording import pluralize
 
 _MAX_FAILURES = 10
@@ -280,6 +280,9 @@ class TextView:
         if event.target in self._unreachable and event.phase == "after":
             return
         label = {"before": "health before: ", "after": "health: ", "soak": "soak: "}[event.phase]
+        if is_not_set_up(event) and not self._verbose:
+            self._write_event(event, label, "not set up yet")
+            return
         if event.verdict is None:
             self._write_event(event, label, "no health check passed or failed")
         elif event.verdict == "healthy":
@@ -537,7 +540,8 @@ class TextView:
         if self._quiet:
             self._list_failures(event)
         else:
-            for reason in self._waves.halt_lines()[:1]:
+            for line in self._waves.halt_lines()[:1]:
+                reason = without_causes(line, self._results)
                 self._write(self._join([("halted", "failed"), "  ", reason]))
             for line in [[], *report_lines(self._results, event, self._invocation)]:
                 self._write(paint(line, colour=self._colour))

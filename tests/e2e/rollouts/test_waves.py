@@ -24,13 +24,30 @@ def values(site):
     return [(site.read(name) or "-").strip() for name in "abc"]
 
 
+def test_a_first_rollout_brings_its_check_and_tells_a_failure_once(site):
+    script = {
+        "dest": "{{ target.name }}",
+        "content": "#!/bin/sh\necho no font >&2; exit 1",
+        "mode": "0755",
+    }
+    site.playbook(
+        {"file": script}, health=[{"name": "Up", "shell": {"cmd": "./{{ target.name }}"}}]
+    )
+    log, report = site.apply("--waves", "1,rest", "--soak", "0", code=1).split("HALTED")
+    assert log.count("health before: not set up yet") == 3
+    assert "install" not in log
+    assert report.count("no font") == 1
+    assert "already failed" not in report
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     rollout = {"waves": [1, "rest"], "soak": "1ms"}
     site.playbook({**WRITE, "barrier": True}, health=[LOOK], vars={"value": "bad"}, rollout=rollout)
     output = site.apply(*flags, code=1)
-    assert "halted  in wave 1: a is unhealthy: Look: " in output
+    assert "halted  in wave 1: a is unhealthy;" in output
+    assert "! Unhealthy: a\n    Look: " in output
     assert "untouched: b, c" in output
     site.run("retry", code=1)
     assert values(site) == ["bad", "-", "-"]

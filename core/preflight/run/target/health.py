@@ -11,7 +11,7 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, Reason
+from preflight.errors import ModuleError, NotStartedError, Reason
 from preflight.events import (
     CheckOutcome,
     Diagnostic,
@@ -88,7 +88,7 @@ async def evaluate_health(
         if not undecided.isdisjoint(spec.depends_on):
             undecided.add(spec.key)
             continue
-        outcome = await _run_check(spec, context)
+        outcome = await _run_check(spec, context, phase)
         if context.control.request_for(name) is not None:
             return None
         if outcome is not None:
@@ -120,7 +120,9 @@ def _combine(outcomes: Sequence[CheckOutcome]) -> tuple[Verdict | None, str]:
     return None, ""
 
 
-async def _run_check(spec: TaskSpec, context: TargetContext) -> CheckOutcome | None:
+async def _run_check(
+    spec: TaskSpec, context: TargetContext, phase: HealthPhase
+) -> CheckOutcome | None:
     """Run one check without task events. Return ``None`` if it does not apply here."""
     finished: list[TaskFinished] = []
     finished_items: dict[int, ItemFinished] = {}
@@ -160,6 +162,8 @@ async def _run_check(spec: TaskSpec, context: TargetContext) -> CheckOutcome | N
         message=_one_line(context.mask(message)),
         ignored=status == "ignored",
     )
+    if phase == "before" and isinstance(task_run.failure, NotStartedError):
+        return replace(outcome, message="its command is not on the target yet", is_premature=True)
     if spec.for_each is None:
         return outcome
     entries = cast("list[Result]", task_run.result("ok").get("results", []))

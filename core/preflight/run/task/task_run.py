@@ -118,6 +118,7 @@ class TaskRun:
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
         self._timer: asyncio.TimerHandle | None = None
+        self.failure: PreflightError | None = None
 
     async def limit_to_due_items(self) -> bool:
         """Limit a handler without a trigger to the items that are still due, if any can run."""
@@ -424,6 +425,7 @@ class TaskRun:
 
     def _failed(self, exc: PreflightError) -> Status:
         _log.debug("%s failed", self._path, exc_info=exc)
+        self.failure = exc
         report = self.report
         if exc.reason is Reason.UNKNOWN_VALUE:
             report.unapplied = {CHANGES_ANYTHING}

@@ -146,13 +146,18 @@ def _halt(results: Results, layout: Layout) -> list[Parts]:
     if not _was_cut_short(results):
         return []
     first, *more = waves.halt_lines()
-    reason = first.removeprefix(f"{waves.halt_place}: ")
-    for problem in results.problems.all():  # the lines above have the cause
+    reason = without_causes(first.removeprefix(f"{waves.halt_place}: "), results)
+    details = [line for text in (reason, *more) for line in layout.wrap(text)]
+    return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
+
+
+def without_causes(reason: str, results: Results) -> str:
+    """Shorten the reason for a halt by the causes that the report shows with their machines."""
+    for problem in results.problems.all():
         for cause in problem.causes.values():
             for text in cause.texts.values():
                 reason = reason.replace(f": {text}", "") if text else reason
-    details = [line for text in (reason, *more) for line in layout.wrap(text)]
-    return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
+    return reason
 
 
 def totals_text(results: Results, end: RunFinished) -> str:
