@@ -83,6 +83,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     If ``essential`` is set, a review binds it instead of ``changes`` and ``message``. It leaves out
     what the other changes need and an earlier task may provide, such as the folder of a new file,
     and what makes no difference to the result, such as whether a service runs before its restart.
+    ``as_reviewed`` has the changes and the message in the words that stored reviews have hashed, if
+    the module has reworded them since.
 
     Three fields tell a review what is lost beyond what ``changes`` identifies. ``removes`` has the
     paths that go with all their content. ``stamps`` has the size and time of other files that are
@@ -103,6 +105,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     redacted: list[Change] | None = None
     implied: list[Change] = []
     essential: list[Change] | None = None
+    as_reviewed: tuple[list[Change], str] | None = None
     removes: Sequence[str] = ()
     stamps: Mapping[str, str] = {}
     collateral: Sequence[str] = ()

@@ -21,10 +21,12 @@ Stopping or disabling a service that does not exist only warns.
 ## On Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
-shows the journal. A failed unit counts as stopped.
+shows the journal. It also fails if systemd skips the unit for a `Condition…=` line. A failed unit
+counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. Another `startup_type` undoes that.
-Your own units in `/etc/systemd/system` get `systemctl disable` instead.
+Your own units in `/etc/systemd/system`, and instances of your own templates there, get
+`systemctl disable` instead.
 
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
 - With `user`, the task still needs root. The account must be signed in, or
@@ -174,8 +176,10 @@ describe "$unit"
 case $properties in *LoadState=bad-setting*) printf 'BadSettings=%s\n' "$(bad_settings "$id")"; esac
 printf 'Directory=%s\n' "$admin_units" $other_units
 echo "Enabled=$(systemctl is-enabled -- "$id" 2>/dev/null | tail -n 1)"
-if [ -e "$file" ] || [ -L "$file" ]; then
-  echo MaskPathTaken=yes
+# An instance such as player@left.service has the file of its template.
+template=$admin_units/${id%%@*}@.${id##*.}
+if [ -e "$file" ] || [ -L "$file" ] || [ -f "$template" ]; then
+  echo IsOwn=yes
   for trigger in $(property TriggeredBy); do
     ! systemctl is-active --quiet -- "$trigger" || printf 'ActiveTrigger=%s\n' "$trigger"
   done
@@ -246,6 +250,18 @@ if ! error=$(systemctl "$verb" -- "$unit" 2>&1); then
   fail
 fi
 [ -z "$error" ] || printf '%s\\n' "$error" >&2
+"""
+# A start succeeds without doing anything if one of the unit's conditions is not met.
+# That is no failure for a oneshot unit, which is not meant to stay running.
+_CONFIRM_CONDITIONS = """
+if [ "$(systemctl show -p ActiveState -- "$unit")" = ActiveState=inactive ] &&
+  [ "$(systemctl show -p ConditionResult -- "$unit")" = ConditionResult=no ] &&
+  [ "$(systemctl show -p Type,RemainAfterExit -- "$unit" | grep -c -e =oneshot -e =no$)" != 2 ] &&
+  conditions=$(systemctl cat -- "$unit" | grep '^Condition'); then
+  conditions=$(printf %s "$conditions" | tr '\\n' ' ')
+  printf 'systemd skipped it, because a condition is not met: %s\\n' "$conditions" >&2
+  exit 1
+fi
 """
 # systemd reports most services as started once it has forked. With Restart=, a service that crashed
 # may be active again already, but then it has a new invocation ID.
@@ -357,7 +373,7 @@ class Unit(msgspec.Struct, frozen=True, kw_only=True):
     exits_after_start: bool
     is_elapsed_timer: bool
     mask_error: str
-    is_own: bool  # its file is where a mask would go
+    is_own: bool  # its file, or its template's, is where a mask would go
     active_trigger: str  # a timer, socket or path that starts it; known only if ``is_own``
 
     @property
@@ -453,7 +469,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             exits_after_start=oneshot and properties.get("RemainAfterExit") == "no",
             is_elapsed_timer=properties.get("SubState") == "elapsed",
             mask_error=properties.get("MaskError", ""),
-            is_own="MaskPathTaken" in properties and enabled != "masked",
+            is_own="IsOwn" in properties and enabled != "masked",
             active_trigger=properties.get("ActiveTrigger", ""),
         )
 
@@ -476,11 +492,26 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         if not changes:
             enabled = unit.enabled or "no unit file"
             return Diff(message=f"{name} is up to date: {unit.active}, {enabled}{note}")
-        summary = ", ".join(f"{change.before} → {change.after}" for change in changes)
         if params.startup_type == "disabled" and not unit.is_own and _startup_changes(params, unit):
-            summary += "; nothing can start it, unlike with startup_type: manual"
-        essential = without_earlier_state(changes, name, params)
-        return Diff(changes=changes, essential=essential, message=f"{name}: {summary}{note}")
+            note = f"; nothing can start it, unlike with startup_type: manual{note}"
+
+        def message(changes: list[Change]) -> str:
+            summary = ", ".join(f"{change.before} → {change.after}" for change in changes)
+            return f"{name}: {summary}{note}"
+
+        # What systemd calls disabled is "manual" in a task, where "disabled" means masked.
+        shown = [
+            msgspec.structs.replace(change, after="manual")
+            if change.after == "disabled" and params.startup == "manual"
+            else change
+            for change in changes
+        ]
+        return Diff(
+            changes=shown,
+            message=message(shown),
+            essential=without_earlier_state(changes, name, params),
+            as_reviewed=(changes, message(changes)),
+        )
 
     def warnings(
         self, params: ServiceParams, unit: Unit, diff: Diff, ctx: TaskContext
@@ -677,7 +708,8 @@ def _start_steps(params: ServiceParams, unit: Unit) -> list[str]:
         steps = ["verb=reload"]
     if unit.active == "failed":  # clear the start rate limit after a crash loop
         steps.append('systemctl reset-failed -- "$unit" 2>/dev/null')
-    return [*steps, _START, _CONFIRM_RUNNING] if unit.is_daemon else [*steps, _START]
+    steps += [_START, _CONFIRM_CONDITIONS]
+    return [*steps, _CONFIRM_RUNNING] if unit.is_daemon else steps
 
 
 def _lint(task: TaskSpec) -> Iterator[str]:

@@ -324,3 +324,22 @@ async def test_doctor_tries_a_throwaway_unit(vm, bench, monkeypatch):
     await modules.try_modules(machine, report, 300)
     assert steps(report, "ok") == ["module service"], report.results
     assert "pfdoctor" not in vm.run("ls /run/systemd/system; systemctl list-units -t service")
+
+
+async def test_unit_that_its_condition_skips_fails_with_that_reason(vm, bench):
+    condition = "[Unit]\nConditionPathExists=/dev/projector\n"
+    once = "[Service]\nType=oneshot\nExecStart=/bin/true\n"
+    units = {"picky": DAEMON, "picky-setup": once + "RemainAfterExit=yes\n", "picky-job": once}
+    for name, text in units.items():
+        vm.write(f"{ETC}/{name}.service", condition + text)
+    for name in ("picky", "picky-setup"):
+        with pytest.raises(ModuleError, match="not met: ConditionPathExists=/dev/projector"):
+            await bench.apply("service", name=name, state="running")
+    await bench.apply("service", name="picky-job", state="restarted")
+
+
+async def test_instance_of_an_own_template_is_disabled_and_not_masked(vm, bench):
+    vm.write(f"{ETC}/mine@.service", DAEMON)
+    vm.run("systemctl --no-reload enable mine@left")
+    await bench.converge("service", name="mine@left", startup_type="disabled")
+    assert state(vm, "mine@left") == "inactive disabled"

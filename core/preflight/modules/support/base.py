@@ -49,6 +49,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
     changes: list[Change] = []
     implied: list[Change] = []  # see CheckResult
     essential: list[Change] | None = None  # see CheckResult
+    as_reviewed: tuple[list[Change], str] | None = None  # see CheckResult
     removes: Sequence[str] = ()  # see CheckResult
     stamps: Mapping[str, str] = {}  # see CheckResult
     collateral: Sequence[str] = ()  # see CheckResult
@@ -175,6 +176,7 @@ class StateModule(ABC, Generic[P, S]):
             redacted=self.redact(params, state, diff.changes, ctx),
             implied=diff.implied,
             essential=diff.essential,
+            as_reviewed=diff.as_reviewed,
             removes=diff.removes,
             stamps=diff.stamps,
             collateral=diff.collateral,

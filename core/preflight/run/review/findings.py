@@ -102,13 +102,14 @@ class Findings:
 
     def _add_change(self, result: ItemResult, *, is_on_files: bool) -> None:
         check = result.check or CheckResult(needs_change=True)
-        changes = result.changes if check.essential is None else check.essential
+        found, message = check.as_reviewed or (result.changes, result.message)
+        changes = found if check.essential is None else check.essential
         files, shown = changes if is_on_files else [], {each.path for each in result.changes}
         cut = [each for each in files if each.after is not None and each.path not in shown]
         self.parts.update((each.path, value_digest(each)) for each in changes if each.path)
         self.deleted.update(each.path for each in files if each.after is None)
         self._hasher.needs_key |= check.redacted not in (None, check.changes)
-        whole = self._hasher.digest(result.changes, result.message)
+        whole = self._hasher.digest(found, message)
         self.changing[result.index] = ChangingItem(
             digest=whole if check.essential is None else self._hasher.digest(changes),
             whole_digest=whole,

@@ -32,11 +32,11 @@ def report_state(tmp_path, monkeypatch):
         (("active", "enabled"), {"state": "disabled"}, ("inactive", "masked")),
         (("inactive", "disabled"), {"startup_type": "automatic"}, ("inactive", "enabled")),
         (("inactive", "enabled-runtime"), {"startup_type": "automatic"}, ("inactive", "enabled")),
-        (("active", "enabled"), {"startup_type": "manual"}, ("active", "disabled")),
-        (("active", "enabled-runtime"), {"startup_type": "manual"}, ("active", "disabled")),
+        (("active", "enabled"), {"startup_type": "manual"}, ("active", "manual")),
+        (("active", "enabled-runtime"), {"startup_type": "manual"}, ("active", "manual")),
         (("active", "enabled"), {"startup_type": "disabled"}, ("active", "masked")),
-        (("inactive", "masked"), {"startup_type": "manual"}, ("inactive", "disabled")),
-        (("inactive", "masked-runtime"), {"startup_type": "manual"}, ("inactive", "disabled")),
+        (("inactive", "masked"), {"startup_type": "manual"}, ("inactive", "manual")),
+        (("inactive", "masked-runtime"), {"startup_type": "manual"}, ("inactive", "manual")),
         (
             ("inactive", "masked"),
             {"state": "running", "startup_type": "automatic"},
@@ -60,6 +60,14 @@ async def test_check_reports_the_difference(
     result = await bench.check("service", name="web", **params)
     expected = {(old, new) for old, new in zip(before, after, strict=True) if old != new}
     assert {(change.before, change.after) for change in result.changes} == expected
+
+
+async def test_manual_keeps_the_wording_that_stored_reviews_have_hashed(bench, report_state):
+    report_state("active", "enabled")
+    result = await bench.check("service", name="web", startup_type="manual")
+    assert result.message == "web: enabled → manual"
+    changes, message = result.as_reviewed
+    assert (changes[0].after, message) == ("disabled", "web: enabled → disabled")
 
 
 async def test_change_without_effect_fails_verification(bench, report_state):
