@@ -64,8 +64,10 @@ def known_param_problems(
     for task in playbook.tasks:
         runs = _always_runs(task, selected)
         validated = not has_template(task.params)  # by the loader
+        written = task
         try:
-            task = prerender(task, renderer) if runs else task
+            if runs or (task.key in selected and _is_certain_to_run(task, renderer)):
+                task = prerender(task, renderer)
         except PreflightError as exc:
             problems.append(task.problem(exc.message))
         if task.key in selected:
@@ -74,7 +76,7 @@ def known_param_problems(
             if not validated:
                 problems += [*_param_problems(task), *_partial_param_problems(task)]
             if task.key in needs_sources and (runs or conditional_sources):
-                reader = task if runs else _certain_reader(task, renderer)
+                reader = task if runs else _certain_reader(written, renderer)
                 if reader is not None:
                     problems += _missing_sources(reader, playbook.path, installers=False)
             continue
@@ -192,6 +194,18 @@ def _not_skipped(plans: Sequence[TargetPlan]) -> set[str]:
 def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
     conditions = [step.when for step in (task, *task.actions)]
     return task.key in selected and all(when in (None, True) for when in conditions)
+
+
+def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
+    """Return whether the variables make a task's conditions true, and a failure would count."""
+    if task.tolerates_failure or task.on_change:
+        return False
+    items = renderer.for_each(task)
+    first = next(renderer.item_scopes(task, items.value), None) if items.is_known else None
+    if first is None:
+        return False
+    runs = renderer.runs(task, first)
+    return runs.is_known and bool(runs.value)
 
 
 def missing_keys(plans: Sequence[TargetPlan]) -> list[Problem]:

@@ -100,3 +100,20 @@ def test_an_assert_that_guards_the_variable_gives_its_advice(site):
     site.playbook(FIRST, guard, USE)
     assert "film is defined is false: choose a film" in site.apply(code=1)
     assert (site.read("a"), site.read("b")) == (None, "new")
+
+
+@pytest.mark.parametrize(
+    ("keys", "code"),
+    [
+        ({"when": "vars.on"}, 2),
+        ({"when": "item == 1", "for_each": [1, 2]}, 2),
+        ({"when": "not vars.on"}, 0),
+        ({"when": "vars.mode != 'rw'"}, 0),
+        ({"when": "facts.hostname == 'x'"}, 0),
+        ({"when": "vars.on", "ignore_errors": True}, 0),
+    ],
+)
+def test_a_true_condition_does_not_hide_a_bad_value_from_validate(site, keys, code):
+    task = {"file": {"dest": "f", "mode": "{{ vars.mode }}"}, **keys}
+    site.playbook(task, vars={"on": True, "mode": "rw"})
+    site.run("validate", "site.yml", code=code)
