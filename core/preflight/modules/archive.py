@@ -293,11 +293,6 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             for name, member in state.members.items()
             if member.is_guessed
         ][:1]
-        if dropped := _dropped_files(params, state.members):
-            warnings.append(
-                f"strip_components leaves out {first_few(dropped, _NAMED_FILES)} of "
-                f"{state.archive.name}: lower it, or exclude what is not needed"
-            )
         return warnings
 
     async def savings(

@@ -14,7 +14,8 @@ Missing parent folders are created. They normally belong to the account that run
 `owner`, they get the task's `owner` and `group` too.
 
 What root creates in an account's home belongs to that account, unless you set `owner`, `group` or a
-file's private `mode`, or the folder above is root's.
+file's private `mode`, or the folder above is root's. The check shows that owner if the account
+already exists. For a file that the account must not edit, set `owner: root`.
 """
 
 from __future__ import annotations
@@ -158,9 +159,13 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         expect_creatable(path, state)
         expect_writable(path, state)
         changes = [Change(path=path, after="a directory"), *params.permissions.diff(path, state)]
-        message = f"{path} would be created"
-        footprint = state.footprint_of_creation
-        return Diff(changes=changes, message=message, reusable=True, footprint=footprint)
+        return Diff(
+            changes=changes,
+            implied=params.permissions.implied_owner(path, state, is_folder=True),
+            message=f"{path} would be created",
+            reusable=True,
+            footprint=state.footprint_of_creation,
+        )
 
     def warnings(
         self, params: DirectoryParams, state: PathState, _diff: Diff, _ctx: TaskContext

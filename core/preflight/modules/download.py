@@ -205,6 +205,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         after = f"sha256 {params.sha256}" if params.sha256 else "a downloaded file"
         return Diff(
             changes=[Change(path=path, before=before, after=after), *changes],
+            implied=params.permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",
         )

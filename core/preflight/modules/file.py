@@ -24,7 +24,8 @@ If you run `chmod +x` on the source of a `#!` script or a Linux program, the nex
 Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
 them, include them in `mode`.
 
-A new file [in a home](directory.md#parents) belongs to that home's account.
+A new file [in a home](directory.md#parents) belongs to that home's account, as the check shows. Set
+`owner: root` if that account must not edit it.
 
 ## Validating new content
 
@@ -211,8 +212,13 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         follows_source = self.permissions.mode is None and not self.params.create_only
         return follows_source and self.content is not None and self.content.is_program
 
-    def cannot_run(self, state: PathState) -> bool:
-        return self.is_program and state.kind == "file" and not state.mode & S_IXUSR
+    def cannot_run(self, state: PathState, ctx: TaskContext) -> bool:
+        """Return whether it lacks the executable bit, and no other task may set its mode."""
+        if not self.is_program or state.kind != "file" or state.mode & S_IXUSR:
+            return False
+        from preflight.modules.support.transfer.other_tasks import is_named_by_others
+
+        return not is_named_by_others(self.path, ctx)
 
     @property
     def is_pointer(self) -> bool:
@@ -280,6 +286,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         size = file.content.size if file.content and not file.content.remote_path else 0
         return Diff(
             changes=[Change(path=path, before=_display_existing(state), after=after), *changes],
+            implied=file.permissions.implied_owner(path, state),
             steps={"write": True},
             message=f"{path} would be {'created' if missing else 'changed'}",
             reusable=reusable,
@@ -386,10 +393,10 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             ctx.batch_hashes.append(file.path)
         state = self.parse(file, await ctx.exec(self.inspect_script(file, ctx), short=True))
         remember_digest(file.path, state.signature, state.sha256, ctx)
-        if file.cannot_run(state):
+        if file.cannot_run(state, ctx):
             from preflight.modules.support.transfer.programs import file_may_become_executable
 
-            is_allowed = await file_may_become_executable(file.path, state, ctx)
+            is_allowed = await file_may_become_executable(state, ctx)
             state = msgspec.structs.replace(state, becomes_executable=is_allowed)
         if not _lacks_hash(file, state):
             return state
@@ -413,7 +420,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Sequence[str]:
         warnings = list(super().warnings(file, state, diff, ctx))
-        if file.cannot_run(state) and not state.becomes_executable:
+        if file.cannot_run(state, ctx) and not state.becomes_executable:
             warnings.append(_not_executable_warning(file.path))
         return warnings
 

@@ -298,6 +298,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         before = None if missing else display_content(old)
         return Diff(
             changes=[Change(path=path, before=before, after=display_content(new))],
+            implied=Permissions().implied_owner(path, file),
             message=f"{path} would be {'created' if missing else 'changed'}",
         )
 

@@ -266,7 +266,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         requested = _requested(params, state)
         released = _transaction(params, state).release
         warnings = [
-            f"{change.path} is held, so apt will refuse this: run apt-mark unhold {change.path}"
+            f"{change.path} is held, so apt will refuse this: give the package hold: false"
             for change in requested
             if change.path in state.held and change.path not in released
         ]

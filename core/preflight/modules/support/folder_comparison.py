@@ -92,6 +92,7 @@ class Comparison(NamedTuple):
         updates = {part for name, part in plan.steps.moves.items() if name in self.dest.entries}
         return Diff(
             changes=changes,
+            implied=plan.implied_owner(),
             essential=plan.essential_changes(),
             stamps=plan.stamps,
             message=message,
@@ -289,8 +290,8 @@ async def compare(
             plan.leave_content(name, overridden[name])
         else:
             plan.add(name, *item)
-    programs = not_executable(items, dest) if permissions.mode is None else []
-    fixed = set[str]() if verifies else await may_become_executable(programs, goal, dest, ctx)
+    programs = not_executable(items, goal, dest, ctx) if permissions.mode is None else []
+    fixed = set[str]() if verifies else await may_become_executable(programs, dest, ctx)
     for name in sorted(fixed):
         plan.make_executable(name)
     if installed and installed.is_empty:

@@ -6,6 +6,7 @@ new, so neither costs a round trip. A folder of root inside a home has no heir.
 
 from __future__ import annotations
 
+from preflight.events import Change
 from preflight.scripting.posix import compact
 
 FIND_HEIR = compact(r"""
@@ -25,6 +26,9 @@ find_heir() {
 }
 """)
 """Defines ``find_heir``, which sets ``$heir`` to ``UID:GID`` or nothing, after a ``cd -P``."""
+
+HEIR_NAME = '$(getent passwd "${heir%:*}" 2>/dev/null | cut -d: -f1)'
+"""Expands to the name of the heir that ``find_heir`` has found, if the system knows one."""
 
 # The account could replace a folder with a link, so each one is entered and compared first.
 # A disk without owners refuses chown, which is no reason to fail.
@@ -49,3 +53,11 @@ make_folders() (
 )
 """)
 """Defines ``make_folders PATH``, a ``mkdir -p`` that gives the new folders to the heir."""
+
+
+def shown_owner(label: str, heir: str, heir_name: str) -> list[Change]:
+    """Return the line of a diff that names an heir, since the task did not.
+
+    It belongs in ``implied``: an earlier task may create the account, so a review cannot bind it.
+    """
+    return [Change(path=label, after=heir_name or heir.partition(":")[0])] if heir else []

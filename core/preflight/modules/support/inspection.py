@@ -14,7 +14,7 @@ from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
-from preflight.modules.support.homes import FIND_HEIR
+from preflight.modules.support.homes import FIND_HEIR, HEIR_NAME
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import assign, error_summary, fields, padded
 from preflight.redaction import is_private_mode
@@ -156,6 +156,9 @@ if cd -P "$dir/" 2>/dev/null; then
   path=$PWD/${path#"$dir"}
   [ $kind != missing ] || { find_heir; add "heir=$heir"; }
 fi
+"""
+    + f'[ $kind != missing ] || [ -z "$heir" ] || add "heir_name={HEIR_NAME}"'
+    + r"""
 printf "%s\000%s" "$report" "$path"
 """
 )
@@ -184,6 +187,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     free_bytes: int | None = None  # on its disk; only if asked for, and the content differs
     missing_parents: bool = False
     heir: str = ""  # of a missing path; see the module homes
+    heir_name: str = ""
     dangling_link: str = ""  # the path or an ancestor
     non_directory: str = ""  # an ancestor
     unwritable_parent: str = ""
@@ -292,6 +296,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         free_bytes=int(free_kib) * 1024 if free_kib.isdigit() else None,
         missing_parents="missing_parents" in values,
         heir=values.get("heir", ""),
+        heir_name=values.get("heir_name", ""),
         dangling_link=ancestor("dangling_link"),
         non_directory=ancestor("non_directory"),
         unwritable_parent=ancestor("unwritable_parent") if check_access else "",

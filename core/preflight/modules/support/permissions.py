@@ -11,7 +11,7 @@ import msgspec
 from preflight.errors import TargetError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.homes import HAND_OVER
+from preflight.modules.support.homes import HAND_OVER, shown_owner
 from preflight.modules.support.inspection import NO_NAME, PathState, link_warnings
 from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
 from preflight.modules.support.script_output import assign, expect
@@ -62,6 +62,11 @@ def reserved_warning(path: str) -> str:
 def executable_mode(mode: int) -> int:
     """Return the mode that lets those who can read a file run it."""
     return mode | stat.S_IXUSR | (mode & 0o044) >> 2
+
+
+def _may_hand_over(state: PathState) -> bool:
+    """A ``..`` below the last existing folder may lead out of the home."""
+    return bool(state.heir) and ".." not in state.real_path.partition("//")[2].split("/")
 
 
 class Permissions(msgspec.Struct, frozen=True, kw_only=True):
@@ -148,18 +153,27 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         is_plain = mode & (stat.S_IROTH | stat.S_ISUID) == stat.S_IROTH
         return is_plain and self.owner is None and self.group is None
 
+    def implied_owner(
+        self, path: str, state: PathState, *, is_folder: bool = False
+    ) -> list[Change]:
+        """Return the owner that :meth:`hand_over_script` gives a new path, for the diff."""
+        if not (_may_hand_over(state) and self._goes_to_heir(is_folder=is_folder)):
+            return []
+        return shown_owner(f"{path} (owner)", state.heir, state.heir_name)
+
+    def _goes_to_heir(self, *, is_folder: bool) -> bool:
+        return self.allows_heir or (is_folder and not (self.owner or self.group))
+
     def hand_over_script(self, state: PathState, name: str = "", *, is_folder: bool = False) -> str:
         """Return the script that gives a new path and its new parents to their heir, if any.
 
         ``name`` replaces the last part of the inspected path. A folder goes whatever its mode.
         """
-        if not state.heir:
+        if not _may_hand_over(state):
             return ""
-        folder, _, rest = state.real_path.partition("//")
-        if ".." in rest.split("/"):  # which may lead out of the home
-            return ""
+        folder = state.real_path.partition("//")[0]
         path, leaf = posixpath.split(posixpath.normpath(state.real_path))
-        if self.allows_heir or (is_folder and not (self.owner or self.group)):
+        if self._goes_to_heir(is_folder=is_folder):
             path += f"/{name or leaf}"
         # With an owner, parents_script may have given the parents another group.
         heir = state.heir.partition(":")[0] if self.owner else state.heir

@@ -95,5 +95,4 @@ async def test_unpacks_what_the_real_tools_unpack(bench, tmp_path, seed):
         assert not dest.exists()
         return
     assert describe_tree(dest, 0o7777) == describe_tree(expected, 0o7777)
-    others = [line for line in bench.lines if "strip_components leaves out" not in str(line)]
-    assert others == []  # the target's own tools were used for remote_src
+    assert bench.lines == []  # the target's own tools were used for remote_src

@@ -41,7 +41,7 @@ async def test_archive_without_its_top_folder_leaves_the_build(bench, tmp_path):
     task = {"dest": str(tmp_path / "out"), "strip_components": 1, "delete": True}
     old = write_archive(tmp_path / "1.zip", {"app/a": b"1", "README": b""})
     await bench.converge("archive", src=old, **task)
-    assert "leaves out README" in str(bench.lines)
+    assert "README" not in str(bench.lines)
     flat = write_archive(tmp_path / "2.zip", {"a": b"2", "Data/d": b"2"})
     with pytest.raises(ModuleError, match=r"leaves out a of .* set it to 0"):
         await bench.apply("archive", src=flat, **task)

@@ -67,7 +67,10 @@ async def test_check_warns_of_a_held_package(bench, archive):
     await bench.apply("system_package", packages=["pfone"])
     subprocess.run(["dpkg", "--set-selections"], input=b"pfone hold\n", check=True)
     await bench.check("system_package", packages=[absent("pfone")])
-    assert any("apt-mark unhold pfone" in line for _, line in bench.lines)
+    assert any(
+        "pfone is held, so apt will refuse this: give the package hold: false" in line
+        for _, line in bench.lines
+    )
     with pytest.raises(ModuleError, match="Held packages"):
         await bench.apply("system_package", packages=[absent("pfone")])
 

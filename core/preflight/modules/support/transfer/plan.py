@@ -12,6 +12,7 @@ from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.interfaces.transfers import Part
 from preflight.modules.support.base import changed
+from preflight.modules.support.homes import shown_owner
 from preflight.modules.support.permissions import Permissions, executable_mode
 from preflight.modules.support.transfer.delta.bases import SMALL_BYTES, OldFiles
 from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS, Excludes
@@ -312,6 +313,14 @@ class SyncPlan:
             if name in now.entries and now.entries[name].stamp != self._dest.entries[name].stamp:
                 problem = f"{self._display(name)} changed during the upload"
                 raise ModuleError(f"{problem}: check and review it again", Reason.NOT_AS_REVIEWED)
+
+    def implied_owner(self) -> list[Change]:
+        """Return the owner of the new files, if they go to the account of a home."""
+        new = self.steps.moves.keys() - self._dest.entries.keys()
+        if not (self._permissions.allows_heir and any(map(self._dest.heir_of, new))):
+            return []
+        label = f"{self._path} (owner of new files)"
+        return shown_owner(label, self._dest.heir, self._dest.heir_name)
 
     def owner_warnings(self, after: Tree) -> list[str]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""

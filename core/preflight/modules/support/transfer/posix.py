@@ -30,7 +30,7 @@ from shlex import quote
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
-from preflight.modules.support.homes import FIND_HEIR, MAKE_FOLDERS
+from preflight.modules.support.homes import FIND_HEIR, HEIR_NAME, MAKE_FOLDERS
 from preflight.modules.support.inspection import GUARDED_PARENTS, SIGNATURE
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.permissions import Permissions
@@ -99,6 +99,9 @@ cd -P "$dir/" || exit
 printf 'root=%s\n' "${PWD%/}${p#"$dir"}"
 [ -w . ] && echo writable=yes
 find_heir; [ -z "$heir" ] || echo "heir=$heir"
+"""
+    + f'[ -z "$heir" ] || echo "heir_name={HEIR_NAME}"'
+    + r"""
 command -v gzip >/dev/null && echo gzip=yes
 date +now=%s
 case $(stat -c %.9Z . 2>/dev/null) in
@@ -336,7 +339,7 @@ class PosixFolders:
         # Both bash and normpath keep two leading slashes, which would defeat path comparisons.
         root, home = (posixpath.normpath("/" + values[key].lstrip("/")) for key in ("root", "home"))
         tree = Tree(root=root, exists=bool(records), writable="writable" in values)
-        tree.heir = values.get("heir", "")
+        tree.heir, tree.heir_name = values.get("heir", ""), values.get("heir_name", "")
         tree.has_gzip = "gzip" in values
         holds_home = f"{home}/".startswith(f"{root}/")
         tree.protected = holds_home or posixpath.dirname(root) in GUARDED_PARENTS

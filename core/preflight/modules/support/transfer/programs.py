@@ -11,7 +11,7 @@ from preflight.modules.support.inspection import PathState
 from preflight.modules.support.transfer.delta.bases import extension
 from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.goal import Goal, Items
-from preflight.modules.support.transfer.other_tasks import is_named_by_others, named_by_others
+from preflight.modules.support.transfer.other_tasks import named_by_others
 from preflight.modules.support.transfer.staging import folders_of
 from preflight.modules.support.transfer.tree import Tree
 
@@ -19,8 +19,11 @@ _SCRIPTS = ("", ".sh", ".py")
 _WINDOWS_PROGRAMS = (".exe", ".com", ".bat", ".cmd")  # executable by name on a Windows controller
 
 
-def not_executable(items: Items, dest: Tree) -> list[str]:
-    """Return the source's programs that the target has, but cannot run."""
+def not_executable(items: Items, goal: Goal, dest: Tree, ctx: TaskContext) -> list[str]:
+    """Return the source's programs that the target has, but cannot run.
+
+    A file that another task changes is left out, since that task may set its mode.
+    """
     if dest.naming in ("fat", "windows"):
         return []
     names = [
@@ -32,13 +35,14 @@ def not_executable(items: Items, dest: Tree) -> list[str]:
         and not old.mode & stat.S_IXUSR
         and extension(name) not in _WINDOWS_PROGRAMS
     ]
-    return names if names and _has_real_modes(items) else []
+    if not (names and _has_real_modes(items)):
+        return []
+    others = named_by_others(goal, names, ctx)
+    return [name for name in names if name not in others]
 
 
-async def may_become_executable(
-    names: list[str], goal: Goal, dest: Tree, ctx: TaskContext
-) -> set[str]:
-    """Leave out the files where that would fail, undo another task, or activate setuid."""
+async def may_become_executable(names: list[str], dest: Tree, ctx: TaskContext) -> set[str]:
+    """Leave out the files where that would fail or activate setuid."""
     if not (names and dest.writable) or ctx.transfers.has_old_review:
         return set()
     uid = str(ctx.target.account.uid)
@@ -46,18 +50,16 @@ async def may_become_executable(
         uid = "0" if ctx.become.user == "root" else (await ctx.exec("id -u")).text.strip()
     return {
         name
-        for name in set(names) - named_by_others(goal, names, ctx)
+        for name in names
         if uid in ("0", dest.entries[name].uid)
         and not dest.entries[name].mode & (stat.S_ISUID | stat.S_ISGID)
     }
 
 
-async def file_may_become_executable(path: str, state: PathState, ctx: TaskContext) -> bool:
+async def file_may_become_executable(state: PathState, ctx: TaskContext) -> bool:
     """Like :func:`may_become_executable`, for the ``file`` module."""
     is_special = state.mode & (stat.S_ISUID | stat.S_ISGID)
     if is_special or state.is_foreign or ctx.transfers.has_old_review:
-        return False
-    if is_named_by_others(path, ctx):
         return False
     parent = posixpath.dirname(state.real_path)
     try:

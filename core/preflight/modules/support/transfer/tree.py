@@ -67,6 +67,7 @@ class Tree(msgspec.Struct, kw_only=True):
     mode: int = 0o755
     uid: str = ""
     heir: str = ""  # see the module homes
+    heir_name: str = ""
     unreadable: set[str] = set()  # folders whose entries are missing from the listing
     sent_bytes: int | None = None  # what it took to fill a staging folder, if worth reporting
 
