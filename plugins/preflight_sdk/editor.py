@@ -40,7 +40,7 @@ class FileEditor:
         """Report the lines that the function would change."""
         file, text = self._edit(args, handle)
         if file.is_missing and not text:
-            # An unneeded change from absent to empty makes the host skip the task, with a warning.
+            # An unneeded change from absent to empty makes the host skip the task.
             is_intended = args.get("ensure") == "absent"
             changes = [] if is_intended else [Change(file.path, None, "")]
             return CheckResult(False, f"{file.path} does not exist", changes=changes)

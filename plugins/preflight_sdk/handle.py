@@ -313,7 +313,8 @@ class Handle:
     def run_cleanup(self, script: str, *, timeout: float = 10.0) -> bool:
         """Run a script that a cancel does not stop. Return whether it exited with 0.
 
-        It is still stopped at the end of the grace period, and by a kill.
+        ``timeout`` is the limit without a cancel. After one, the script has only the rest of the
+        host's grace period, which is two seconds by default.
         """
         self._require_open()
         try:

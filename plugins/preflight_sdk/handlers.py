@@ -124,7 +124,9 @@ def describe(exc: BaseException) -> str:
         return f"the handler called sys.exit({exc.code!r})"
     text = f"{type(exc).__name__}: {exc}{_source_location(exc)}"
     if isinstance(exc, FileNotFoundError) and "." in str(exc.filename) and not isabs(exc.filename):
-        return f"{text}\nto open a file beside the playbook, end its param's name in _src"
+        return (
+            f'{text}\nfor a file beside the playbook, give its param the format "controller-path"'
+        )
     return text
 
 

@@ -51,7 +51,7 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     digests of its own files. ``start`` is its working directory, which defaults to the engine's.
     ``ref`` is its Git reference, if it has one. ``builds`` are its files
     in the folders of single platforms. ``launcher`` is the command that runs the file, if that
-    does not run by itself.
+    does not run by itself. ``source_folder`` replaces ``start`` for a task whose sources are there.
     """
 
     name: str
@@ -65,6 +65,12 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     ref: str = ""
     builds: tuple[DiscoveredPlugin, ...] = ()
     launcher: tuple[str, ...] = ()
+    source_folder: str | None = None
+
+    @property
+    def runs_in(self) -> Path:
+        """The working directory of its process."""
+        return Path(self.source_folder or self.start or "")
 
     @property
     def is_unfetched(self) -> bool:

@@ -23,6 +23,7 @@ from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
 from preflight.interfaces.target import NO_SHELL
+from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.privacy import is_windows, public_files
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.playbook.plugin_sources import SourceLookup
@@ -62,6 +63,7 @@ class FileRules:
         self._read: set[str] = set()
         self._private: set[str] = set()  # at any time during the task
         self._from_builtins: set[Change] = set()  # already redacted
+        self._implied: dict[int, dict[Change, None]] = {}  # by item, in order
         self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
         self._missing_sources: dict[int, Path] = {}  # by item
         self._warned: set[str] = set()
@@ -73,11 +75,11 @@ class FileRules:
         return cast("FileRules", ctx.loop_notes[__name__])
 
     def prepare(
-        self, index: int, args: Args, schema: object, working_dir: str | None, ctx: TaskContext
+        self, index: int, args: Args, schema: object, plugin: DiscoveredPlugin, ctx: TaskContext
     ) -> dict[str, object]:
         """Note an item's params, and return them with the sources that they name looked up."""
-        self.is_bundled = working_dir is not None  # only a bundle sets one
-        self._working_dir = Path(working_dir or "")
+        self.is_bundled = plugin.start is not None  # only a bundle sets one
+        self._working_dir = Path(plugin.start or "")
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
             self._show_diff[index] = show_diff
@@ -86,7 +88,9 @@ class FileRules:
         for name, value in args.items():
             if as_dict(as_dict(self._params).get(name)).get("type") != "string":
                 self._numbers.update(filter(_PADDED_NUMBER.fullmatch, texts_in(value)))
-        return self._lookup(ctx).with_full_paths(args, schema, lambda text: self.warn(text, ctx))
+        return self._lookup(ctx).with_full_paths(
+            args, schema, plugin.runs_in, lambda text: self.warn(text, ctx)
+        )
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
         source = self._lookup(ctx).find(name, lambda text: self.warn(text, ctx))
@@ -129,6 +133,10 @@ class FileRules:
         """Note the changes of ``compare``, which the plugin may pass on."""
         self._from_builtins.update(changes)
 
+    def note_implied(self, changes: Iterable[Change], ctx: TaskContext) -> None:
+        """Note what ``compare`` found beside its changes, such as the owner of a new file."""
+        self._implied.setdefault(ctx.item_index, {}).update(dict.fromkeys(changes))
+
     def warn_of_quoted_numbers(self, content: bytes | str, ctx: TaskContext) -> None:
         """Warn if a param such as 0.50 reaches JSON as a string."""
         if not self._numbers:
@@ -168,10 +176,8 @@ class FileRules:
         """Like :meth:`applied_to`, once it is known which files are ``public``."""
         if not check.changes:
             return check
-        missing = [each.path for each in check.changes if (each.before, each.after) == (None, "")]
-        if missing and not check.needs_change:
-            if not ctx.unapplied:  # an earlier task of a dry run may create it
-                self.warn(f"{missing[0]} does not exist, so it is not edited: check the path", ctx)
+        lacks_file = any((each.before, each.after) == (None, "") for each in check.changes)
+        if lacks_file and not check.needs_change:  # an editor has nothing to edit
             return replace(check, changes=[], cannot_tell=True)
         new_values = {change.path: change.after for change in check.changes}
         shown: list[Change] = []
@@ -189,7 +195,7 @@ class FileRules:
                 shown.append(self._shown_content(change, file, index, ctx))
             else:
                 shown.append(self._shown_setting(change, index, ctx))
-        return replace(check, redacted=shown)
+        return replace(check, redacted=shown, implied=[*self._implied.pop(index, ())])
 
     def _would_expose(self, text: str, ctx: TaskContext) -> bool:
         # A plugin without the param may choose a mode in its apply.
@@ -216,7 +222,9 @@ class FileRules:
         may_remove_secret = ctx.run_has_secrets and bool(lines.before) and not lines.after
         names_credential = has_credential(f"{change.path}=value")
         private = file in self._private or may_remove_secret or names_credential
-        if redact_content(change, ctx, private=private, show_diff=show_diff) is not change:
+        # A secret among a plugin's params is often a token for a service, and in no file.
+        by_content = replace(ctx, used_secrets=())
+        if redact_content(change, by_content, private=private, show_diff=show_diff) is not change:
             return self._hidden(change)
         return lines if ctx.run_has_secrets else change
 

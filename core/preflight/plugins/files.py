@@ -157,6 +157,7 @@ async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> b
         args = {"dest": params.path, "create_only": True, **permissions_of(params)}
         check = await ctx.run_builtin("file", args, _for_builtin(ctx), False)
         changes = [change for change in check.changes if change.path != params.path]
+        FileRules.of(ctx).note_implied(check.implied, ctx)
     FileRules.of(ctx).note_builtin(changes)
     return msgspec.json.encode({"changes": changes})
 
@@ -182,7 +183,8 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     if check.forecast and params.mode is None:
         await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)
-    return ctx.visible_changes(check)
+    rules.note_implied(check.implied, ctx)
+    return ctx.visible_changes(msgspec.structs.replace(check, implied=[]))
 
 
 def _is_folder(source: Path) -> bool:

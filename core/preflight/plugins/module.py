@@ -85,10 +85,11 @@ class PluginModule:
     ) -> None:
         await PluginLoop(self, ctx, report, options).apply(items, due)
 
-    async def batching(self, ctx: TaskContext) -> Batching:
+    async def batching(self, first: Item, ctx: TaskContext) -> Batching:
         """Return how the plugin takes the changes of a loop."""
+        plugin = self._pool.placed(self._plugin, [first.args], ctx)
         try:
-            session = await self._pool.session(self._plugin, ctx)
+            session = await self._pool.session(plugin, ctx)
         except PreflightError:  # each item's call reports it
             return "none"
         if not session.supports_batches:
@@ -144,27 +145,23 @@ class PluginModule:
         flags: Sequence[str] = (),
     ) -> list[Item]:
         """Send batches for as long as that works. Return the items that have no result."""
-        session = await self._pool.session(self._plugin, ctx)
+        plugin = self._pool.placed(self._plugin, [item.args for item in items], ctx)
+        session = await self._pool.session(plugin, ctx)
         valid = self._valid_items(session, items, report)
         remaining = {item.index: item for item in valid}
         if session.supports_batches:
             limit = session.connection.peer.machine.peer_limit
-            merged = [self._as_sent(item, session, ctx) for item in valid]
+            merged = [_as_sent(item, plugin, session, ctx) for item in valid]
             for batch in split_batches(
                 merged, shared=shared, concurrency=concurrency, limit_bytes=limit, flags=flags
             ):
                 async with with_file_rules(report, ctx) as on_result:
-                    await self._send_batch(method, batch, ctx, on_result)
+                    await self._send_batch(plugin, method, batch, ctx, on_result)
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
                 if batch.pending or batch.has_stopped:
                     break
         return list(remaining.values())
-
-    def _as_sent(self, item: Item, session: Session, ctx: TaskContext) -> Item:
-        schema = session.handshake.params_schema
-        args = FileRules.of(ctx).prepare(item.index, item.args, schema, self._plugin.start, ctx)
-        return Item(item.index, session.call_args(args))
 
     def _valid_items(
         self, session: Session, items: Sequence[Item], report: OnItemResult
@@ -179,7 +176,12 @@ class PluginModule:
         return valid
 
     async def _send_batch(
-        self, method: str, batch: Batch, ctx: TaskContext, report: OnItemResult
+        self,
+        plugin: DiscoveredPlugin,
+        method: str,
+        batch: Batch,
+        ctx: TaskContext,
+        report: OnItemResult,
     ) -> None:
         """Send one batch. The caller runs any items that remain pending one by one.
 
@@ -189,7 +191,7 @@ class PluginModule:
         """
         name = f"{method}_batch"
         try:
-            session = await self._pool.session(self._plugin, ctx)
+            session = await self._pool.session(plugin, ctx)
             warn = session.connection.warnings.warn
             on_results = partial(
                 batch.report_results,
@@ -227,3 +229,9 @@ class PluginModule:
         excerpt = bytes(raw)[:100].decode("utf-8", "replace")
         message = f"plugin {self._plugin.name}: invalid {method} result {excerpt}: {detail}"
         return PluginError(Reason.PLUGIN_PROTOCOL, message)
+
+
+def _as_sent(item: Item, plugin: DiscoveredPlugin, session: Session, ctx: TaskContext) -> Item:
+    schema = session.handshake.params_schema
+    args = FileRules.of(ctx).prepare(item.index, item.args, schema, plugin, ctx)
+    return Item(item.index, session.call_args(args))

@@ -203,11 +203,10 @@ class Executable:
         plugin = self._plugin
         actual = own_digests(plugin.path) if plugin.pinned_files else {}
         if differences := {*actual.items()} ^ {*plugin.pinned_files}:
-            raise PluginError(
-                Reason.PLUGIN_START,
-                f"{plugin.path.resolve().parent / min(differences)[0]} does not match {LOCK_NAME}: "
-                f"review the change, then run: plugin lock {plugin.name}",
-            )
+            name = min(differences)[0]
+            path = plugin.path.resolve().parent / name
+            fix = self._fix(path, dict(plugin.pinned_files).get(name, ""))
+            raise PluginError(Reason.PLUGIN_START, f"{path} does not match {LOCK_NAME}: {fix}")
 
     def _verify_digest(self, actual: str) -> None:
         plugin = self._plugin
@@ -215,8 +214,27 @@ class Executable:
             raise PluginError(
                 Reason.PLUGIN_START,
                 f"{plugin.path} does not match {LOCK_NAME}: its SHA-256 is {actual}, "
-                f"expected {plugin.pin}; review the change, then run: plugin lock {plugin.name}",
+                f"expected {plugin.pin}; {self._fix(plugin.path, plugin.pin)}",
             )
+
+    def _fix(self, path: Path, expected: str) -> str:
+        relock = f"plugin lock {self._plugin.name}"
+        if not _differs_by_line_ends(path, expected):
+            return f"review the change, then run: {relock}"
+        return (
+            "only its line ends differ, as after a clone with core.autocrlf: add the line "
+            f"'plugins/** text=auto eol=lf' to .gitattributes, clone again and run: {relock}"
+        )
+
+
+def _differs_by_line_ends(path: Path, expected: str) -> bool:
+    try:
+        with path.open("rb") as file:
+            with_lf = file.read(_MAX_BYTES).replace(b"\r\n", b"\n")
+    except OSError:
+        return False
+    forms = with_lf, with_lf.replace(b"\n", b"\r\n")
+    return any(hashlib.sha256(form).hexdigest() == expected for form in forms)
 
 
 def _identity(status: os.stat_result) -> tuple[int, int, int, int]:

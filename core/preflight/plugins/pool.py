@@ -5,14 +5,16 @@ from __future__ import annotations
 import asyncio
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence, Set
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING
 
 import msgspec
+from msgspec.structs import replace
 
-from preflight.errors import PluginError, Reason
+from preflight.errors import PluginError, PreflightError, Reason
 from preflight.events import Event, PluginFailed, PluginWarning
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import Device, FolderTarget
@@ -21,7 +23,7 @@ from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
-from preflight.project.playbook.plugin_sources import SourceLookup
+from preflight.project.playbook.plugin_sources import SourceLookup, leads_to
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 
@@ -60,7 +62,8 @@ class PluginPool:
         self._prestarter = prestarter or Prestarter(settings)
         self._schemas: dict[tuple[str, str], Schema | None] = {}
         self._locks = defaultdict[str, asyncio.Lock](asyncio.Lock)
-        self._sessions: dict[str, Session] = {}
+        self._sessions: dict[tuple[str, str | None], Session] = {}  # by name and source folder
+        self._config_sources: dict[str, set[tuple[str, Path]]] = {}
         self._crashes = Counter[str]()
         self._failed: dict[str, PluginError] = {}
         self._group = asyncio.TaskGroup()
@@ -83,7 +86,7 @@ class PluginPool:
 
     async def close(self) -> None:
         """Stop all processes concurrently."""
-        await self._close(set(self._sessions))
+        await self._close({name for name, _ in self._sessions})
 
     async def stop(self, names: Set[str]) -> None:
         """Stop the processes of these plugins, even if the caller is cancelled meanwhile."""
@@ -91,8 +94,31 @@ class PluginPool:
 
     async def _close(self, names: Set[str]) -> None:
         async with asyncio.TaskGroup() as group:
-            for name in names & self._sessions.keys():
-                group.create_task(self._sessions.pop(name).close())
+            for key in [key for key in self._sessions if key[0] in names]:
+                group.create_task(self._sessions.pop(key).close())
+
+    def placed(
+        self, plugin: DiscoveredPlugin, calls: Sequence[Args], ctx: TaskContext
+    ) -> DiscoveredPlugin:
+        """Return the plugin with a working directory from which it can open the calls' sources."""
+        lookup = SourceLookup([ctx.folder, *ctx.more_folders], Path(plugin.start or ""))
+        if plugin.name not in self._config_sources:
+            config: Args = {}
+            with suppress(PreflightError):  # the start of the plugin reports it
+                config = self._config_of(plugin.name)
+            found = self._config_lookup(plugin, ctx).undeclared_sources(config)
+            self._config_sources[plugin.name] = found
+        files = self._config_sources[plugin.name].union(*map(lookup.undeclared_sources, calls))
+        if all(leads_to(plugin.runs_in, *file) for file in files):
+            return plugin
+        files = files.union(*map(lookup.found_in_working_dir, calls))
+        for folder in (*lookup.folders, *self._config_folders):
+            if folder.is_dir() and all(leads_to(folder, *file) for file in files):
+                return replace(plugin, source_folder=str(folder))
+        return plugin
+
+    def _config_lookup(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> SourceLookup:
+        return SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
 
     async def call(
         self, plugin: DiscoveredPlugin, method: str, args: Args, ctx: TaskContext
@@ -105,10 +131,11 @@ class PluginPool:
         from preflight.plugins.file_rules import FileRules
 
         async with self._locks[plugin.name]:
+            plugin = self.placed(plugin, [args], ctx)
             session = await self.session(plugin, ctx)
             args = self.validate(session, args)
             schema = session.handshake.params_schema
-            args = FileRules.of(ctx).prepare(ctx.item_index, args, schema, plugin.start, ctx)
+            args = FileRules.of(ctx).prepare(ctx.item_index, args, schema, plugin, ctx)
             try:
                 return session, await session.call(method, args, ctx)
             except PluginError as exc:
@@ -168,8 +195,8 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
-        lookup = SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
-        return lookup.with_full_paths(config, handshake.config_schema, ctx.warn)
+        lookup = self._config_lookup(plugin, ctx)
+        return lookup.with_full_paths(config, handshake.config_schema, plugin.runs_in, ctx.warn)
 
     async def session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
         """Return the plugin's session, starting it if necessary. Raises :class:`PluginError`."""
@@ -182,11 +209,12 @@ class PluginPool:
             raise
 
     async def _session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
-        existing = self._sessions.get(plugin.name)
+        key = plugin.name, plugin.source_folder
+        existing = self._sessions.get(key)
         if existing is not None and existing.connection.usable:
             return existing
         if existing is not None:
-            del self._sessions[plugin.name]
+            del self._sessions[key]
             await run_shielded(existing.close(), within_s=timeouts.SHUTDOWN_S)
         if plugin.name in self._failed:
             failed = self._failed[plugin.name]  # do not retry a failed start
@@ -212,7 +240,10 @@ class PluginPool:
         try:
             if plugin.problem:
                 raise PluginError(Reason.PLUGIN_START, plugin.problem)
-            plugin = await self._prestarter.install(plugin, self._emit)
+            folder = plugin.source_folder
+            plugin = await self._prestarter.install(replace(plugin, source_folder=None), self._emit)
+            if folder is not None:
+                plugin = replace(plugin, source_folder=folder, path=plugin.path.absolute())
             session = await open_session(
                 lambda: PluginConnection(
                     plugin,
@@ -242,5 +273,5 @@ class PluginPool:
                 )
             )
             raise
-        self._sessions[plugin.name] = session
+        self._sessions[plugin.name, plugin.source_folder] = session
         return session

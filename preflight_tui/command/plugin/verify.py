@@ -31,6 +31,7 @@ from preflight.plugins.verify.targets import (
     MemoryTarget,
 )
 from preflight.project.inventory.loader import Project, find_project, select
+from preflight.project.nested import texts_in
 from preflight.project.templating.scope import REFERENCE
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.vault import Vault, pop_identity_variable
@@ -103,6 +104,9 @@ def run(args: Namespace) -> int:
     secrets = _ProjectSecrets(args)
     if args.target or args.local:  # the in-memory target needs no key, as in CI
         params, config = params and secrets.resolve(params), config and secrets.resolve(config)
+    elif names := sorted({it for it in texts_in([params, config]) if it.startswith(REFERENCE)}):
+        fix = "for the real value, use -t or --local"
+        print_error(f"note: the plugin gets {', '.join(names)} as plain text: {fix}")
     subject = Subject(
         command=command,
         name=path.name.removeprefix(PREFIX) if path.name.startswith(PREFIX) else "",

@@ -46,7 +46,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         task(f"handle.put_file('{out}/data', args['v']['src'].encode())", v={"src": "film"}),
         {**opening("looped", "args['src']", src="{{ item }}"), "for_each": ["film", "film"]},
         opening("configured", "ctx.config['source']"),
-        opening("fallback", "args['src']", src="only-here"),
+        task(f"handle.copy('{out}/fallback', args['src'])", src="only-here"),
         task(f"handle.copy('{out}/copied', args['logo'])", logo="logo"),
         {"module": "signage_sync", "params": {"source": "media", "dest": f"{out}/media"}},
         {**task(f"handle.copy('{tmp_path}/built', 'un' + 'named')"), "ignore_errors": True},
@@ -81,8 +81,12 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         return outcome
 
     start, playbook = project / "other", "../lobby/site.yml"
-    (warning,) = warnings(apply(start, playbook))
-    assert "only-here was found only in the current folder" in warning
+    # The config's file is beside the playbook, and some tasks have theirs in other folders.
+    assert {text.partition(":")[0] for text in warnings(apply(start, playbook))} == {
+        "the source only-here was found only in the current folder",
+        "source film reaches the plugin as a full path on the controller",
+        "src film reaches the plugin as a full path on the controller",
+    }
 
     assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
     assert preflight(start, "check", playbook, "--save", "review").code == 0
@@ -99,6 +103,67 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
     assert "unnamed is not in the bundle: name it" in bundled.out
 
 
+READER = """\
+#!/usr/bin/env python3
+from dataclasses import dataclass, field
+from preflight_sdk import CheckResult, serve
+@dataclass
+class Params:
+    source: str = ""
+    logo: str = ""
+    film: str = field(default="", metadata={"format": "controller-path"})
+class Reader:
+    name, version, params = "reader", "1", Params
+    def check(self, ctx, args, handle):
+        return CheckResult(True, " ".join(f"{it}={open(it).read()}" for it in args.values()))
+    def apply(self, ctx, args, handle):
+        raise NotImplementedError
+serve(Reader)
+"""
+
+
+def test_text_stays_as_written_and_still_opens_wherever_the_run_began(tmp_path):
+    calls = [{"source": "a"}, {"film": "a"}, {"source": "a", "logo": "only-here"}]
+    tasks = [{"module": "reader", "params": params, "ignore_errors": True} for params in calls]
+    files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks}, "room/a": "room"}
+    files |= {"other/a": "other", "other/only-here": "logo"}
+    create(tmp_path, {**files, "plugins/preflight-plugin-reader": READER})
+    for start in ("room", ".", "other"):
+        outcome = preflight(
+            tmp_path / start, "check", str(tmp_path / "room/site.yml"), "--output", "json"
+        )
+        text, declared, mixed = events(outcome, "task_finished")
+        assert (text["message"], declared["message"]) == ("a=room", f"{tmp_path}/room/a=room")
+        assert len(warnings(outcome)) == (start == "other")
+    # No folder has both files, so only a full path can serve this plugin.
+    assert mixed["message"] == f"{tmp_path}/room/a=room only-here=logo"
+    assert "source a reaches the plugin as a full path" in warnings(outcome)[0]
+
+
+def test_token_among_the_params_hides_only_the_diffs_that_have_it(tmp_path):
+    create(tmp_path, {"preflight.yml": {}, "plain": "Vendor-5521"})
+    for command in ("identity generate --out key", "encrypt cms --identity key --from-file plain"):
+        assert preflight(tmp_path, "secret", *command.split()).code == 0
+    changes = f"[Change('{tmp_path}/' + n, 'a', new) for n, new in (('x', 'b'), ('y', args['t']))]"
+    task = probe(f"CheckResult(True, changes={changes})")
+    task["params"]["t"] = "secret:cms"
+    write(tmp_path, task)
+    public, private = events(run(tmp_path, "check"), "task_finished")[0]["changes"]
+    assert (public["after"], "hidden" in private["after"]) == ("b\n", True)
+
+
+def test_pin_that_differs_only_by_line_ends_says_so(tmp_path):
+    task = {"module": "swap", "params": {"path": "f", "source": "v"}}
+    files = {"preflight.yml": {}, "site.yml": {"tasks": [task]}}
+    create(tmp_path, {**files, "plugins/preflight-plugin-swap": EDITOR})
+    assert preflight(tmp_path, "plugin", "lock").code == 0
+    head, _, rest = EDITOR.partition("\n")
+    for text, is_named in ((rest.replace("\n", "\r\n"), True), (f"{rest}#", False)):
+        (tmp_path / "plugins/preflight-plugin-swap").write_bytes(f"{head}\n{text}".encode())
+        outcome = preflight(tmp_path, "validate", "site.yml")
+        assert (outcome.code, "line ends" in outcome.err + outcome.out) == (2, is_named)
+
+
 def test_edit_of_a_missing_file_is_skipped_unless_an_earlier_task_creates_it(tmp_path):
     def swap(name, **keys):
         return {"module": "swap", "params": {"path": f"{tmp_path}/{name}", "source": "v"}, **keys}
@@ -111,11 +176,11 @@ def test_edit_of_a_missing_file_is_skipped_unless_an_earlier_task_creates_it(tmp
     files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks}, "room/v": ""}
     create(tmp_path, {**files, "plugins/preflight-plugin-swap": EDITOR})
     checked = preflight(tmp_path, "check", "room/site.yml", "--save", "review", "--output", "json")
-    assert [text.split()[0] for text in warnings(checked)] == [f"{tmp_path}/typo"]
+    assert f"{tmp_path}/typo does not exist" in events(checked, "task_finished")[0]["message"]
     applied = preflight(tmp_path, "apply", "--reviewed", "review", "--output", "json")
     assert events(applied, "task_finished")[0]["status"] == "skipped"
     assert [event["status"] for event in events(applied, "item_finished")] == ["changed", "skipped"]
-    assert f"{tmp_path}/gone does not exist" in warnings(applied)[-1]
+    assert warnings(checked) == warnings(applied) == []
     assert (tmp_path / "made").read_text() == "v\n"
 
 
@@ -172,7 +237,7 @@ def test_mistakes_are_reported_as_for_built_in_modules(tmp_path):
     killed, deleted = warnings(outcome)
     assert "in the background was killed" in killed
     assert "delete each other's files" in deleted
-    assert "end its param's name in _src" in outcome.out
+    assert "controller-path" in outcome.out
     assert "0o440" in events(outcome, "task_finished")[-1]["error"]
 
 

@@ -126,6 +126,12 @@ def verify(folder: Path, path: Path, *arguments: str) -> subprocess.CompletedPro
     return subprocess.CompletedProcess(command, code, out.decode(), err.decode())
 
 
+LOCK = """\
+        handle.run_command(args["work"])
+        if handle.get_optional_file("/lock") is not None:
+            return ApplyResult(error="locked")
+        handle.put_file("/lock", b"")
+"""
 SLOPPY = f"""\
 #!{sys.executable}
 import sys
@@ -364,6 +370,20 @@ def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
     assert verdicts["V2-CO-02"]["status"] == "passed"
     assert verdicts["V2-CO-03"]["status"] == "failed"
     assert "/new" in verdicts["V2-CO-03"]["seen"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("work", "status"), [("sleep 0", "failed"), ("frobnicate", "n/a")])
+def test_cleanup_that_leaves_a_lock_never_passes_quietly(tmp_path: Path, work, status) -> None:
+    plugin = write_locking_plugin(tmp_path)
+    source = plugin.read_text().replace("        try:", LOCK + "        try:")
+    plugin.write_text(source)
+    params = {"work": work, "done": "/done", "note": "/note", "unlock": "true", "t": "secret:cms"}
+    completed = verify(tmp_path, plugin, "--params", json.dumps(params), "--output", "json")
+    report = json.loads(completed.stdout)
+    assert {it["id"]: it["status"] for it in report["requirements"]}["V2-CO-03"] == status
+    assert bool(report["work_not_judged"]) == (status == "n/a")
+    assert "gets secret:cms as plain text" in completed.stderr
 
 
 @pytest.mark.slow

@@ -90,3 +90,13 @@ def test_rewording_hides_no_change_in_the_plugin(tmp_path, old, new, expected):
     plugin = tmp_path / ERRORS_PLUGIN.name
     plugin.write_text(ERRORS_PLUGIN.read_text().replace(old, new))
     assert first_difference(ERRORS_TRACE, plugin) == expected
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [("", None), (", note: str = ''", "/result/params_schema/properties/note")],
+)
+def test_only_the_params_that_the_sdk_adds_to_an_editor_are_ignored(tmp_path, arguments, expected):
+    plugin = tmp_path / "preflight-plugin-ini"
+    plugin.write_text((RELEASED / plugin.name).read_text().replace("float)", f"float{arguments})"))
+    assert first_difference(RELEASED / "5ddf4e9-ini.ndjson", plugin) == expected

@@ -96,6 +96,10 @@ class NotApplicableError(Exception):
     """The requirement does not apply to this plugin, for the reason in the message."""
 
 
+class InconclusiveError(NotApplicableError):
+    """The requirement seems to fail, but the simulated target may be the cause."""
+
+
 class Subject(msgspec.Struct, frozen=True, kw_only=True):
     """The plugin under test. ``name`` comes from its file name and may be empty."""
 

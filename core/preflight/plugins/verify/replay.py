@@ -30,6 +30,7 @@ from preflight.plugins.verify.sdk_messages import with_current_wording
 _MESSAGE_MEMBERS = ("/error", "/message", "/line")  # never a script, a path or file content
 # The part of the path of a plugin's own file that differs in a bundle, or in another checkout.
 _PLUGIN_FOLDER = re.compile(r"^.*[/\\](?=preflight-plugin-[^/\\]+\.files\b)")
+_EDITOR_PARAM = "as for the module file"  # describes the params that FileEditor adds by itself
 _MIN_WAIT_S = 10.0  # timeout for a frame that was immediate in the trace
 _LISTEN_S = 0.2  # wait for unexpected frames at the end
 _SHOWN_CHARS = 1000
@@ -222,7 +223,10 @@ class _Player:
         is_response = "method" not in recorded.frame
         request = self._requests.get(id_key(recorded.frame.get("id")), {}) if is_response else {}
         expected = _normalize(self._with_current_id(recorded.frame), request)
-        pointer = _first_difference(expected, _normalize(actual.frame, request))
+        found = _normalize(actual.frame, request)
+        if request.get("method") == "initialize":
+            found = _without_sdk_additions(found, expected)
+        pointer = _first_difference(expected, found)
         return "" if pointer is None else f"the frame differs at {pointer or '/'}"
 
     def _with_current_id(self, frame: Frame) -> Frame:
@@ -267,6 +271,26 @@ def _normalize(frame: Frame, request: Frame) -> Frame:
         offer = members(request.get("params"))
         return {**frame, "result": _negotiated(offer, members(frame["result"]))}
     return members(_without_hints(frame))
+
+
+def _without_sdk_additions(handshake: Frame, recorded: Frame) -> Frame:
+    """Remove what today's ``FileEditor`` adds to a schema, if the recorded one did not."""
+    result = members(handshake.get("result"))
+    schema = members(result.get("params_schema"))
+    old = members(members(members(recorded.get("result")).get("params_schema")).get("properties"))
+    if not old or "properties" not in schema:
+        return handshake
+    properties: Frame = {}
+    for name, value in members(schema["properties"]).items():
+        field = members(value)
+        if name not in old and field.get("description") == _EDITOR_PARAM:
+            continue
+        is_newly_text = field.get("format") == "text" and "format" not in members(old.get(name))
+        properties[name] = {k: field[k] for k in field if k != "format"} if is_newly_text else value
+    return {
+        **handshake,
+        "result": {**result, "params_schema": {**schema, "properties": properties}},
+    }
 
 
 def _without_hints(value: object) -> object:

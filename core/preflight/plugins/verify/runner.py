@@ -15,7 +15,13 @@ import msgspec
 
 from preflight.plugins.verify.conversation import ConformanceError, Monitor
 from preflight.plugins.verify.driver import kill_all
-from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario, Subject
+from preflight.plugins.verify.kit import (
+    InconclusiveError,
+    Kit,
+    NotApplicableError,
+    Scenario,
+    Subject,
+)
 from preflight.plugins.verify.requirements import (
     BASELINE_ID,
     BY_ID,
@@ -181,6 +187,8 @@ def _evaluate(
     try:
         if scenario := scenarios.get(requirement.id):  # the others are monitored in every scenario
             scenario(kit)
+    except InconclusiveError as exc:
+        return Verdict(requirement=requirement, status="n/a", seen=str(exc), is_inconclusive=True)
     except NotApplicableError as exc:
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:

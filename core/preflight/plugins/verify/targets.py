@@ -18,7 +18,14 @@ from preflight.plugins.files import DENIED, NOT_FOUND
 
 LINUX = TargetInfo(family="linux", runtime_kind="posix-shell")
 SCRIPT_TIMEOUT_S = 60.0
-_NO_OP_COMMANDS = ("chmod", "chown", "sync", "true", ":")  # these never change file contents
+_NO_OP_COMMANDS = (
+    "chmod",
+    "chown",
+    "sleep",
+    "sync",
+    "true",
+    ":",
+)  # these never change file contents
 _SHELL_OPERATORS = frozenset(";&|<>`$\n")  # only simple commands are simulated
 _IGNORED_WORDS = ("LC_ALL=C", "-f", "-rf", "-r", "-p", "--")
 

@@ -1,7 +1,14 @@
 """Find the files on the controller that a plugin's task names.
 
-Plugins do not declare their inputs, so the name of a param is the only hint. The host, reviews and
-bundles all look a name up here, so that they mean the same file.
+A param is text, and reaches the plugin as it was written. There are three ways to name a file:
+
+- The plugin hands the text to the host as the source of a copy. The host then looks it up.
+- The plugin's schema gives the param the format ``controller-path``. It gets the full path.
+- The plugin opens an undeclared param such as ``src`` itself, which earlier releases allowed. The
+  host cannot tell that from text, so it leaves the text alone, and starts the plugin in the folder
+  where the name leads to the file. Only if no one folder serves all names does it send full paths.
+
+The host, reviews and bundles all look a name up here, so that they mean the same file.
 """
 
 from __future__ import annotations
@@ -10,9 +17,9 @@ import os
 import re
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TypeGuard
 
-from preflight.project.nested import as_dict, as_list
+from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.model import bundled_name, resolve_source
 from preflight.system import packed
 
@@ -20,13 +27,28 @@ SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
 """Params that may well name a source."""
 DESTINATION_PARAM = re.compile(r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|out|output|log)($|_)")
 PATH_PARAM = re.compile(r"(?!remote_)(\w+_)?(src|sources?|template)(_(dir|folder|file|path)s?)?$")
-"""Params that so surely name a source that the plugin is given its full path."""
+"""Params that a plugin may open as a source without declaring them."""
+PATH_FORMAT = "controller-path"
+"""The ``format`` with which a schema declares a path on the controller."""
 
 _MAX_PATH_CHARS = 1024
 
 
 def may_be_path(text: str) -> bool:
     return len(text) <= _MAX_PATH_CHARS and "\n" not in text and "\0" not in text
+
+
+def leads_to(folder: Path, name: str, path: Path) -> bool:
+    """Return whether a process that runs in ``folder`` opens ``path`` by that name."""
+    return Path(os.path.abspath(folder / name)) == path
+
+
+def _is_relative_path(value: object) -> TypeGuard[str]:
+    return isinstance(value, str) and bool(value) and may_be_path(value) and not bundled_name(value)
+
+
+def _as_text(path: Path, name: str) -> str:
+    return f"{path}/" if name.endswith("/") else str(path)
 
 
 class SourceLookup(NamedTuple):
@@ -48,32 +70,52 @@ class SourceLookup(NamedTuple):
         warn(f"the source {name} was found only in the current folder: move it beside the playbook")
         return fallback
 
+    def undeclared_sources(self, args: Mapping[str, object]) -> set[tuple[str, Path]]:
+        """Return the relative name and the path of each file that a param such as ``src`` names."""
+        values = [value for key, value in args.items() if PATH_PARAM.match(str(key))]
+        names = [name for value in values for name in as_list(value) or [value]]
+        found = {(name, self.find(name)) for name in names if _is_relative_path(name)}
+        return {(name, path) for name, path in found if packed.exists(path)}
+
+    def found_in_working_dir(self, args: Mapping[str, object]) -> set[tuple[str, Path]]:
+        """Return the files that the other params name, seen from where the run began."""
+        keys = [key for key in args if not PATH_PARAM.match(str(key))]
+        values = [args[key] for key in keys if not DESTINATION_PARAM.search(str(key))]
+        names = filter(_is_relative_path, texts_in(values))
+        found = {(name, self._as_plugin_sees(name)) for name in names if name.strip("./")}
+        return {(name, path) for name, path in found if packed.exists(path)}
+
     def with_full_paths(
-        self, args: Mapping[str, object], schema: object, warn: Callable[[str], None]
+        self, args: Mapping[str, object], schema: object, runs_in: Path, warn: Callable[[str], None]
     ) -> dict[str, object]:
-        """Replace the name of each source that the plugin would not find by itself.
+        """Replace each declared path, and each source that cannot be opened from ``runs_in``.
 
         A map in a param stays as it is: it may be data for the target, such as a playlist.
         """
+
+        def located(key: str, value: object, schema: dict[str, object]) -> object:
+            if items := as_list(value):
+                inner = {"format": schema.get("format"), **as_dict(schema.get("items"))}
+                return [located(key, item, inner) for item in items]
+            if not _is_relative_path(value):
+                return value
+            if schema.get("format") == PATH_FORMAT:
+                return _as_text(self.find(value, warn), value)
+            is_text = "enum" in schema or "pattern" in schema or schema.get("format") == "text"
+            if is_text or not PATH_PARAM.match(key):
+                return value
+            path = self.find(value)
+            if leads_to(runs_in, value, path) or not packed.exists(path):
+                return value
+            fix = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
+            warn(f"{key} {value} reaches the plugin as a full path on the controller: {fix}")
+            return _as_text(path, value)
+
         properties = as_dict(as_dict(schema).get("properties"))
         return {
-            key: self._located(str(key), value, as_dict(properties.get(key)), warn)
+            key: located(str(key), value, as_dict(properties.get(key)))
             for key, value in args.items()
         }
-
-    def _located(
-        self, key: str, value: object, schema: dict[str, object], warn: Callable[[str], None]
-    ) -> object:
-        if "enum" in schema or "pattern" in schema or schema.get("format") == "text":
-            return value
-        if items := as_list(value):
-            return [self._located(key, item, as_dict(schema.get("items")), warn) for item in items]
-        if not (isinstance(value, str) and value and PATH_PARAM.match(key) and may_be_path(value)):
-            return value
-        path = self.find(value, warn)
-        if path == self._as_plugin_sees(value) or not packed.exists(path):
-            return value
-        return f"{path}/" if value.endswith("/") else str(path)
 
     def _as_plugin_sees(self, name: str) -> Path:
         return Path(os.path.abspath(self.working_dir / os.path.expanduser(name)))

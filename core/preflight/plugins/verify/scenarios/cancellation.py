@@ -17,6 +17,7 @@ from preflight.plugins.verify.conversation import (
 )
 from preflight.plugins.verify.kit import (
     CancelOutcome,
+    InconclusiveError,
     InterruptPoint,
     Kit,
     NotApplicableError,
@@ -105,7 +106,7 @@ def recovers_after_cleanup(kit: Kit) -> None:
     """Check that no clean-up leaves the target in a state that misleads the next run."""
     for outcome in kit.at_each_point(_cancel_once):
         if outcome.cleanup_error and outcome.caveat:
-            raise NotApplicableError(outcome.cleanup_error + outcome.caveat)
+            raise InconclusiveError(outcome.cleanup_error + outcome.caveat)
         if outcome.cleanup_error:
             raise ConformanceError(outcome.cleanup_error, outcome.frames)
 
