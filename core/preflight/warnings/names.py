@@ -32,6 +32,23 @@ class Warn(StrEnum):
     FROM_SCRIPT = auto()
 
     # Apps and the desktop on Linux
+    APP_BACKGROUND_SERVER = auto()
+    APP_CANNOT_WRITE = auto()
+    APP_COMMAND_MISSING = auto()
+    APP_EDITS_SAVED = auto()
+    APP_EXCLUDED_FILES_STAY = auto()
+    APP_KILLED = auto()
+    APP_LINK_LEAVES_BUILD = auto()
+    APP_OTHER_COPY = auto()
+    APP_RESTARTS_ITSELF = auto()
+    APP_UNKNOWN = auto()
+    APP_UNKNOWN_FILES = auto()
+    BROWSER_ACCOUNT_MISSING = auto()
+    BROWSER_MISSING = auto()
+    BROWSER_NOT_CLOSED = auto()
+    BROWSER_PAGE_MISSING = auto()
+    DESKTOP_MISSING = auto()
+    POINTER_STAYS_VISIBLE = auto()
 
     # Apps and the desktop on Windows
 

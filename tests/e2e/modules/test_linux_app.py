@@ -8,6 +8,8 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import pytest
@@ -25,6 +27,7 @@ needs_node = pytest.mark.skipif(
     not shutil.which("node", path=os.defpath), reason="node is not installed"
 )
 
+STORED = Path(__file__).parents[1] / "stored"
 UID = 60555
 AS_KIOSK = ["setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups"]
 SESSION = {"HOME": "/srv/home", "XDG_RUNTIME_DIR": "/srv/home", "WAYLAND_DISPLAY": "wayland-1"}
@@ -237,42 +240,29 @@ def test_starts_at_sign_in_and_after_a_crash_that_leaves_a_reporter(exhibit):
     assert exhibit.running() == []
 
 
-def test_helper_does_not_hide_a_crash(exhibit):
-    start = f"sleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app &"
-    exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
+def test_window_is_needed_once_shown_but_may_follow_a_splash_screen(exhibit):
+    window = f"{AS_GRAPHICAL} sh -c '{NOTE_START}; exec sleep 600'"
+    os.mkfifo(exhibit.home / "go")
+    exhibit.build("1", start=f"#!/bin/sh\n{window}; cat ~/go; {window}; sleep 600".encode())
     exhibit.deploy(state="stopped")
-    exhibit.shorten(HEALTHY_S=0, WINDOW_S=1, HOUR_S=0)
-    exhibit.control("start", "show")
-    pid = exhibit.has_run("1")
-    exhibit.wait_for_log("has a window")
-    (exhibit.home / "broken").touch()
-    kill_and_wait(pid)
-    wait_until(lambda: exhibit.log().count("still running") == 2, exhibit.log)
+    exhibit.start_with(HEALTHY_S=4, WINDOW_S=0)
+    splash = exhibit.has_run("1")
+    exhibit.wait_for_log(f"process {splash} has a window")
+    kill_and_wait(splash)
     status = exhibit.home / ".local/state/preflight/show.status"
-    wait_until(lambda: "windowless" in status.read_text(), exhibit.log)
-    exhibit.shorten(STABLE_S=0, PATIENCE_S=0)
-    code, output = exhibit.control("health", "show")
-    assert (code, "show has no window" in output) == (1, True), output
+    wait_until(lambda: "has no window" in status.read_text())
+    exhibit.shorten(PATIENCE_S=0)
+    assert exhibit.control("health", "show")[1].startswith("show has no window")
+    assert exhibit.status()["state"] == "starting"
 
-    exhibit.shorten(STABLE_S=6, PATIENCE_S=120)
-    exhibit.control("restart", "show")
-    wait_until(lambda: exhibit.log().count("still running") == 4, exhibit.log)
-    assert exhibit.status()["crashes"] == 1
-
-
-def test_build_that_dies_before_its_window_is_unhealthy_although_its_script_waits(exhibit):
-    start = f"#!/bin/sh\nsleep 600 & [ -e ~/broken ] || {AS_GRAPHICAL} sh ./app & wait"
-    exhibit.build("1", start=start.encode(), app=f"{NOTE_START}; exec sleep 600".encode())
-    assert "start ends by waiting" in exhibit.deploy(state="stopped")
-    exhibit.start_with(HEALTHY_S=0)
-    wait_until((exhibit.home / ".local/state/preflight/show.window").exists, exhibit.log)
-    (exhibit.home / "broken").touch()
-    exhibit.control("restart", "show")
-    exhibit.wait_for_status("unhealthy", 0)
-    (exhibit.home / "broken").unlink()
-    exhibit.control("restart", "show")
-    wait_until(lambda: exhibit.log().count("has a window") == 2, exhibit.log)
-    exhibit.wait_for_status("healthy", 0)
+    (exhibit.home / "go").write_text("")
+    pid = exhibit.has_run("1 1")
+    exhibit.wait_for_log(f"process {pid} has a window")
+    uptime = exhibit.status()["uptime_s"]
+    wait_until(lambda: exhibit.status()["uptime_s"] > uptime + 5, poll_s=0.5)
+    kill_and_wait(pid)
+    exhibit.has_run("1 1 1")
+    assert "(its window closed)" in exhibit.control("health", "show")[1]
 
 
 def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
@@ -320,7 +310,7 @@ def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
         copy.stdout.readline()
         output = exhibit.deploy(keep=keep)
         assert copy.poll() is None  # it is not the app
-    assert f"cat (process {copy.pid}) also runs from /srv/it's a show" in output
+    assert "cat also runs from /srv/it's a show" in output
     assert [name for name in own if name in output] == ["db.txt"]
     assert read_tree(exhibit.dest) == build | own
     assert exhibit.dest.stat().st_uid == UID
@@ -437,7 +427,7 @@ def test_failures_leave_the_app_running(exhibit):
     assert exhibit.running() == []
     held = exhibit.etc / "preflight/apps/show/held"
     boot, deadline = held.read_text().split()
-    held.write_text(f"{boot} {int(deadline) - 300}\n")
+    held.write_text(f"{boot} {int(deadline) - 305}\n")
     exhibit.has_run("1 1 1 1")
 
 
@@ -463,7 +453,9 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
     exhibit.build("2")
     exhibit.deploy(state="stopped")
     refusal = (1, "show is stopped: start it with 'preflight-app start show'\n")
-    assert exhibit.control("restart", "show") == exhibit.control("health", "show") == refusal
+    assert exhibit.control("restart", "show") == refusal
+    exhibit.control("stop", "show")
+    assert exhibit.control("health", "show") == (0, "show is stopped, as the playbook says\n")
     assert exhibit.running() == []
     set_state("running")
 
@@ -482,6 +474,8 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
     exhibit.control("resume")
     exhibit.has_run("1 1 2 2")
 
+    exhibit.control("stop", "show")
+    assert exhibit.control("health", "show")[1].startswith("show is stopped: start it")
     set_state("absent")
     assert exhibit.running() == []
     assert not list(exhibit.etc.glob("xdg/autostart/*show*"))
@@ -497,6 +491,9 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
         ({"name": "../show"}, "name takes only"),
         ({"args": "--volume 5"}, "args is a list"),
         ({"environment": {"A;id": 1}}, "environment is a map"),
+        ({"stop_timeout": 0}, "stop_timeout is a number"),
+        ({"wait_for": "localhost:80800"}, "wait_for is a port"),
+        ({"probe": "./check.sh --quick"}, "probe is a port"),
         ({"username": ""}, "command needs username"),
     ],
 )
@@ -509,7 +506,7 @@ def test_bad_input_changes_nothing(exhibit, inputs, message):
 @pytest.mark.parametrize("restart", [False, True])
 def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, restart):
     exhibit.sign_out()
-    shutil.copytree(Path(__file__).parents[1] / "stored/kiosk_368f33d", exhibit.etc / "preflight")
+    shutil.copytree(STORED / "kiosk_368f33d", exhibit.etc / "preflight")
     browser = 'shift $(($# - 1)); echo "$1 $$" >>/srv/home/starts; exec sleep 600'
     write_program(exhibit.folder / "srv/chromium", browser)
     exhibit.sign_in()
@@ -528,7 +525,7 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
 
 
 def test_health_rule_and_status(exhibit):
-    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"exit 0'"))
+    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"kill $!; exit 0'"))
     exhibit.deploy(state="stopped")
     build = 'größe "1\\n" %s'
     (exhibit.etc / "preflight/apps/show/build").write_text(f"{build}\n")
@@ -537,7 +534,7 @@ def test_health_rule_and_status(exhibit):
         "APP   STATE    UPTIME  CRASHES  BUILD",
         f"show  stopped  -       0        {build}",
     ]
-    exhibit.start_with(HEALTHY_S=0, STABLE_S=0, WINDOW_S=0)
+    exhibit.start_with(HEALTHY_S=0, STABLE_S=0)
     os.kill(exhibit.has_run("1"), signal.SIGTERM)  # it exits with 0, as after a film
     pid = exhibit.has_run("1 1")
     exhibit.wait_for_status("healthy", 0)
@@ -558,6 +555,7 @@ def test_health_rule_and_status(exhibit):
     first_start = exhibit.home / ".local/state/preflight/show.first-start"
     request, time = first_start.read_text().split()
     first_start.write_text(f"{request} {int(time) - 3600}\n")
+    exhibit.shorten(SIGN_IN_S=0)
     exhibit.sign_in()
     kill_and_wait(exhibit.has_run("1"))
     exhibit.wait_for_status("healthy", 1)
@@ -569,6 +567,18 @@ def test_health_rule_and_status(exhibit):
     exhibit.create({"uptime": f"{uptime + 3600} 0\n"})
     later = "mount --bind uptime /proc/uptime && /usr/local/bin/preflight-app health show"
     assert "show has been running" in exhibit.run("sh", "-c", later).stdout
+
+
+def test_crashes_just_after_the_sign_in_count_only_with_a_later_one(exhibit):
+    exhibit.sign_out()
+    exhibit.build("1", start=b"#!/bin/sh\nmkdir ~/tried && exit 3" + APP)
+    exhibit.deploy()
+    exhibit.shorten(HEALTHY_S=0, SIGN_IN_S=5)
+    exhibit.sign_in()
+    exhibit.wait_for_status("healthy", 1)
+    wait_until(lambda: exhibit.status()["uptime_s"] >= 4, poll_s=0.5)
+    kill_and_wait(exhibit.has_run("1"))
+    exhibit.wait_for_status("unhealthy", 2)
 
 
 LOVE = shutil.which("love", path=f"{os.defpath}:/usr/games")
@@ -587,11 +597,7 @@ function love.update() love.timer.sleep(0.2) end
 def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
     settings = b"function love.conf(t) t.modules.audio = false end"
     exhibit.build("1", **{"main.lua": GAME, "conf.lua": settings})
-    scripts = [
-        f"xeyes & {LOVE} . &",
-        f"{LOVE} . & xeyes",
-        f"{LOVE} .; sleep 600",
-    ]
+    scripts = [f"sleep 600 & {LOVE} . &", f"{LOVE} .; sleep 600"]
     with x_server(":86"):
         exhibit.deploy(state="stopped", environment={"DISPLAY": ":86", "SDL_VIDEODRIVER": "x11"})
         for script in scripts:
@@ -607,18 +613,13 @@ def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
             (exhibit.home / "starts").unlink()
 
 
-def test_script_may_close_a_window_and_go_on(exhibit):
-    window = f"{AS_GRAPHICAL} timeout 2 sleep 600"
-    exhibit.build("1")
+def test_program_may_open_and_close_windows_of_its_children(exhibit):
+    film = f"{AS_GRAPHICAL} sleep 2; sleep 2; . ./app"
+    exhibit.build("1", start=f"#!/bin/sh\nexec timeout 600 sh -c '{film}'".encode())
     exhibit.deploy(state="stopped")
-    server = "timeout 600 sh -c 'sleep 4; . ./app'"
-    for script in (f"{window}; {server}", f"while :; do {window}; sleep 3; . ./app; done"):
-        (exhibit.dest / "start").write_text(f"#!/bin/sh\n{script}\n")
-        exhibit.start_with(HEALTHY_S=0, WINDOW_S=2)
-        exhibit.has_run("1")
-        exhibit.wait_for_status("healthy", 0)
-        exhibit.control("stop", "show")
-        (exhibit.home / "starts").unlink()
+    exhibit.start_with(HEALTHY_S=0, WINDOW_S=0)
+    exhibit.has_run("1")
+    exhibit.wait_for_status("healthy", 0)
 
 
 SERVER = b"""
@@ -627,67 +628,132 @@ require("http").createServer((_, reply) => reply.end(version)).listen(process.ar
 """
 
 
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        return unused.getsockname()[1]
+
+
 @needs_node
-def test_server_that_dies_behind_a_script_is_a_crash(exhibit):
-    start = b'#!/bin/sh\nnode server.js 0 & echo "1 $!" >>~/starts\nwhile true; do sleep 1; done\n'
-    exhibit.build("1", start=start, **{"server.js": SERVER})
-    exhibit.deploy(state="stopped")
-    exhibit.start_with(HEALTHY_S=0, SERVER_S=0)
-    exhibit.wait_for_log("a helper listens on port")
+def test_deploy_warns_of_a_background_server_and_a_probe_watches_it(exhibit):
+    port = free_port()
+    start = f'#!/bin/sh\nnode server.js {port} & echo "1 $!" >>~/starts\nexec sleep 600\n'
+    exhibit.build("1", start=start.encode(), **{"server.js": SERVER})
+    exhibit.deploy()
+    wait_until(lambda: f"set 'probe: {port}'" in exhibit.preflight("check", 0), poll_s=1)
+    assert "app_background_server" not in exhibit.deploy(probe=port, state="stopped")
+    exhibit.start_with(HEALTHY_S=0, TRY_S=1, PROBE_S=2, FAULT_S=0)
     exhibit.wait_for_status("healthy", 0)
-    kill_and_wait(exhibit.has_run("1"))
+    kill_and_wait(exhibit.has_run("1 1"))
+    exhibit.has_run("1 1 1")
+    assert "(its probe failed)" in exhibit.control("health", "show")[1]
+
+
+def test_deploy_warns_once_of_an_endless_loop(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh\nwhile true; do\n  sleep 600\ndone\n")
+    assert "[app_restarts_itself]" in exhibit.deploy()
+    assert "warning" not in exhibit.deploy()
+    helpers = "while true; do sleep 600; done &\nunclutter &\n"
+    exhibit.build("1", start=f"#!/bin/sh\n{helpers}exec sleep 600\n".encode())
+    assert "warning" not in exhibit.deploy()
+
+
+def test_probe_command_that_hangs_leaks_nothing_and_restarts_nothing_in_a_pause(exhibit):
+    check = '[ -e "$1$SUFFIX" ] || { setsid sleep 600 & echo $! >>~/hung; wait; }'
+    exhibit.build("1", check=f"#!/bin/sh\n{check}".encode())
+    exhibit.deploy(probe=["check", "it's "], environment={"SUFFIX": "up"}, state="stopped")
+    exhibit.start_with(HEALTHY_S=0, TRY_S=1, PROBE_S=0)
+    hung = exhibit.home / "hung"
+    wait_until(hung.exists)
+    assert exhibit.status()["state"] == "starting"
+    (exhibit.dest / "it's up").touch()
+    exhibit.wait_for_status("healthy", 0)
+    assert not any(alive(int(pid)) for pid in hung.read_text().split())
+
+    exhibit.control("pause")
+    hung.write_text("")
+    (exhibit.dest / "it's up").unlink()
+    wait_until(lambda: len(hung.read_text().split()) >= 2)
+    exhibit.has_run("1")
+    exhibit.control("resume")
     exhibit.has_run("1 1")
-    code, output = exhibit.control("health", "show")
-    assert (code, "(its server on port" in output) == (1, True), output
-
-    (exhibit.dest / "start").write_text("#!/bin/sh\nunclutter &\nexec ./app # & wait\n")
-    assert exhibit.control("hidden-crashes", "show") == (0, "")
 
 
-@needs_node
-def test_loop_hides_no_crash_and_may_play_films(exhibit):
-    player = f"""{SERVER.decode()}
-    process.on("SIGUSR2", () => process.exit(0));
-    require("fs").appendFileSync("/srv/home/starts", `1 ${{process.pid}}\\n`);"""
-    exhibit.build("1", start=b"#!/bin/sh\nwhile :; do node app 0; done\n", app=player.encode())
-    exhibit.deploy(state="stopped")
-    exhibit.start_with(HEALTHY_S=0)
-    for starts, ending in (("1", signal.SIGUSR2), ("1 1", signal.SIGKILL)):
-        pid = exhibit.has_run(starts)
-        exhibit.wait_for_log(f"(process {pid}) ends")
-        exhibit.wait_for_status("healthy", 0)
-        os.kill(pid, ending)
-    exhibit.wait_for_status("unhealthy", 1)
-    assert "(exit code 137)" in exhibit.control("health", "show")[1]
+@pytest.mark.parametrize("has_curl", [True, False])
+def test_forms_of_an_address(exhibit, has_curl):
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(int(self.path[1:4] or 200))
+            self.end_headers()
 
-    exhibit.control("stop", "show")
-    (exhibit.dest / "app").write_text("a syntax error")
-    (exhibit.dest / "start").write_text("#!/bin/bash\nuntil node app; do sleep 0.1; done\n")
-    exhibit.start_with(WINDOW_S=0)
-    exhibit.wait_for_log("nothing has replaced")
-    assert "(exit code 1)" in exhibit.control("health", "show")[1]
+    exhibit.converge("linux-desktop", {"username": "kiosk"})
+    tools = exhibit.folder / "tools"
+    tools.mkdir()
+    for tool in ["bash", "tr", "uname", "grep", "cat", "head", *["curl"] * has_curl]:
+        (tools / tool).symlink_to(shutil.which(tool))
 
-    exhibit.control("stop", "show")
-    (exhibit.dest / "start").write_text("#!/bin/sh\n./missing & sleep 600 & wait\n")
-    exhibit.start_with()
-    exhibit.wait_for_log("nothing has replaced the program")
+    def answers(address):
+        exhibit.create({"etc/preflight/apps/show/settings": f"wait_for='{address}'\n"})
+        command = ["env", f"PATH={tools}", "/usr/local/bin/preflight-app", "try-wait-for", "show"]
+        return exhibit.run(*command, http_proxy=f"http://127.0.0.1:{free_port()}").returncode == 0
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        port, url = server.server_port, f"http://127.0.0.1:{server.server_port}"
+        good = [port, f"127.0.0.1:{port}", url, f"{url}/302?a[]=b:1#c"]
+        bad = [free_port(), f"{url}/404", f"{url}/503", f"http://localhost:{free_port()}"]
+        answered = [address for address in good + bad if answers(address)]
+        server.shutdown()
+    assert answered == good
 
 
-@needs_node
-def test_instant_failure_behind_a_waiting_script_is_unhealthy(exhibit):
-    exhibit.build("1", game=Path("/bin/false").read_bytes(), **{"server.js": SERVER})
-    exhibit.deploy(state="stopped")
-    (exhibit.dest / "game").chmod(0o755)
-    for script, state in [
-        ("./game >log 2>&1; sleep 600", "unhealthy"),
-        ("node server.js 0 &\n./missing &\nwait", "unhealthy"),
-        ("./missing &\nnode server.js 0 &\nwait", "healthy"),
-        ("sleep 600\n./game &\nwait", "healthy"),
-    ]:
-        (exhibit.dest / "start").write_text(f"#!/bin/sh\n{script}\n")
-        exhibit.start_with(HEALTHY_S=3)
-        exhibit.wait_for_status(state, 0)
-        exhibit.control("stop", "show")
+def test_app_that_waits_for_a_server_says_so_and_can_be_deployed(exhibit):
+    port = free_port()
+    exhibit.build("1")
+    exhibit.deploy(wait_for=port)
+    exhibit.wait_for_log(f"waiting for {port}")
+    exhibit.shorten(PATIENCE_S=1)
+    log = "/srv/home/.local/state/preflight/show.log"
+    assert exhibit.control("health", "show") == (1, f"show waits for {port}: see {log}\n")
+    assert exhibit.log().count("waiting for") == 1
+    exhibit.build("2")
+    exhibit.deploy(wait_for=port)
+    with socket.create_server(("127.0.0.1", port)):
+        exhibit.has_run("2")
+
+
+def test_kill_is_reported_and_a_new_stop_timeout_applies_at_once(exhibit):
+    app = f"trap 'sleep 3; echo saved; exit' TERM; {NOTE_START}; sleep 600 & wait"
+    exhibit.build("1", app=app.encode())
+    exhibit.deploy(stop_timeout=1)
+    exhibit.has_run("1")
+    exhibit.build("2", app=f"trap '' TERM; {NOTE_START}; exec sleep 600".encode())
+    assert "app_killed" not in exhibit.deploy(stop_timeout=60, state="stopped")
+    exhibit.wait_for_log("saved")
+
+    exhibit.deploy(stop_timeout=1)
+    exhibit.has_run("1 2")
+    exhibit.build("3")
+    output = exhibit.deploy(stop_timeout=1)
+    assert "raise stop_timeout [app_killed]" in output
+    assert "show did not close within 1 s, and was killed" in exhibit.log()
+
+
+def test_exit_with_0_is_no_crash_and_a_change_clears_the_record(exhibit):
+    lines = r"printf 'one\ntwo\n\033[1mthree\a\r\n\nfour\nfour'"
+    exhibit.build("1", start=f"#!/bin/sh\n[ -e ~/font ] && exec sleep 600; {lines}".encode())
+    exhibit.deploy()
+    result = exhibit.run("/usr/local/bin/preflight-app", "health", "show")
+    assert (result.returncode, result.stdout) == (1, "")
+    reason = r"keeps ending: it exited with 0 after \d+ s, 3 times in a row"
+    assert re.fullmatch(rf"show {reason}; last output: two \| three \| four\n", result.stderr)
+    assert exhibit.status()["crashes"] == 0
+
+    changed = exhibit.etc / "preflight/changed"
+    assert changed.stat().st_mode & 0o777 == 0o666
+    (exhibit.home / "font").touch()
+    changed.write_text("$(id) | repair\n")
+    exhibit.shorten(HEALTHY_S=1)
+    assert exhibit.control("health", "show")[0] == 0
 
 
 def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
@@ -710,8 +776,7 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
 
 @needs_node
 def test_browser_waits_for_its_server_but_not_for_ever(exhibit):
-    with socket.create_server(("127.0.0.1", 0)) as unused:
-        port = unused.getsockname()[1]
+    port = free_port()
     exhibit.build("1", **{"server.js": SERVER})
     exhibit.deploy(command="node", args=["server.js", port], state="stopped")
     browser = 'for url; do :; done; echo "$(curl -s "$url" || echo error) $$" >>~/starts'
@@ -762,24 +827,35 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     assert exhibit.status("off")["state"] == "stopped"
 
 
-def test_launcher_of_release_0_5_is_taken_over_with_true_health(exhibit):
+@pytest.mark.parametrize("release", ["5ddf4e9", "2554447"])
+def test_launcher_of_an_earlier_release_is_taken_over_by_one_apply(exhibit, release):
     exhibit.sign_out()
     exhibit.build("1", start=b"#!/bin/sh" + APP)
     exhibit.deploy()
-    old = Path(__file__).parents[1] / "stored/launcher_5ddf4e9/preflight-app.sh"
-    shutil.copyfile(old, exhibit.folder / "local-bin/preflight-app")
-    exhibit.shorten(STABLE_S=0)  # it counts no crash of a longer run
+    launcher = exhibit.folder / "local-bin/preflight-app"
+    current = launcher.read_bytes()
+    shutil.copyfile(STORED / f"launcher_{release}/preflight-app.sh", launcher)
+    (exhibit.etc / "preflight/changed").unlink()
+    for settings in exhibit.etc.glob("preflight/apps/show/**/settings"):
+        settings.write_text(
+            re.sub(r"(?m)^(stop_timeout|wait_for|probe).*\n", "", settings.read_text())
+        )
     exhibit.sign_in()
     exhibit.has_run("1")
-    exhibit.deploy()
+    assert "show is to be started" in exhibit.preflight("check", 0)
+
+    launcher.unlink()  # the old one still runs
+    launcher.write_bytes(current)
     exhibit.shorten(HEALTHY_S=0)
     exhibit.wait_for_status("healthy", 0)
-    kill_and_wait(exhibit.has_run("1"))
-    exhibit.has_run("1 1")
-    assert "show has crashed in its first hour" in exhibit.control("health", "show")[1]
-    exhibit.control("restart", "show")
+    assert exhibit.control("health", "show")[0] == 0
+
+    exhibit.deploy()
+    exhibit.wait_for_log("supervising show")
+    exhibit.preflight("check", 0, "--exit-code")
+    kill_and_wait(exhibit.has_run("1 1"))
     exhibit.has_run("1 1 1")
-    exhibit.wait_for_status("healthy", 0)
+    assert "show has crashed in its first hour" in exhibit.control("health", "show")[1]
 
 
 SAVES_SLOWLY = b"""

@@ -113,7 +113,7 @@ tasks:
     read_only: true
     ignore_errors: true
     shell:
-      script: 'echo "preflight-missing: no desktop is installed, so nothing will appear on the screen" >&2'
+      script: 'echo "preflight-missing: desktop_missing: no desktop is installed, so nothing will appear on the screen" >&2'
 
   - name: Look for the chosen desktop
     when: desktop != ''
@@ -128,7 +128,7 @@ tasks:
         - -c
         - |
           command -v "$PROGRAM" && exit
-          echo "preflight-missing: $PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
+          echo "preflight-missing: desktop_missing: $PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
 
   - name: Install the display tools
     when:
@@ -152,7 +152,7 @@ tasks:
         - -c
         - |
           command -v unclutter-xfixes || command -v unclutter && exit
-          echo "preflight-missing: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
+          echo "preflight-missing: pointer_stays_visible: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
 
   - name: Write the session script
     file: {dest: /etc/preflight/session.sh, src: session.sh}

@@ -28,6 +28,7 @@ from preflight.modules.support.script_output import error_summary, expect
 from preflight.modules.support.transfer.folders import Commit
 from preflight.modules.support.transfer.names import fold_name
 from preflight.modules.support.transfer.tree import Tree, parent_of
+from preflight.warnings import Warn, script_warning
 
 AppName = Annotated[
     str,
@@ -36,7 +37,8 @@ AppName = Annotated[
 
 _NOT_FOUND = 127
 _NO_APP = "there is no app"  # the start of both launchers' message
-_CLOSED_COPY = "closed a copy"
+_WARNING = re.compile(r"^preflight-warning: ([^\r\n]+)", re.MULTILINE)
+_CLOSED_COPY = re.compile(r"^closed a copy[^\r\n]*", re.MULTILINE)  # as release 0.6.0 says it
 _RELEASE_AFTER_FAILURE_S = 20
 
 
@@ -50,9 +52,6 @@ async def app_closed(name: str | None, ctx: TaskContext) -> AsyncGenerator[None]
         held = await _launcher("hold", name, ctx)
         if not _why_missing(name, held):
             expect(held, f"cannot close the app {name}")
-        for line in held.text.splitlines():
-            if line.startswith(_CLOSED_COPY):
-                ctx.warn(line)
         yield
     except BaseException:
         with suppress(PreflightError, TimeoutError):  # the first error is the one to report
@@ -76,7 +75,7 @@ async def expect_program(
         return ""
     result = await _launcher("program", name, ctx)
     if reason := _why_missing(name, result):
-        ctx.warn(f"no app is closed while {dest.root} changes: {reason}")
+        ctx.warn(Warn.APP_UNKNOWN.saying(f"no app is closed while {dest.root} changes: {reason}"))
         return ""
     expect(result, f"cannot inspect the app {name}")
     path = unquote(result.text.strip()) if is_windows(ctx) else result.text.strip()
@@ -131,7 +130,13 @@ async def _run_launcher(verb: str, name: str, ctx: TaskContext) -> ExecResult:
 
 
 async def _launcher(verb: str, name: str, ctx: TaskContext) -> ExecResult:
-    return await ByRuntime(_run_launcher, "sync", "run_launcher").of(ctx)(verb, name, ctx)
+    """Run a verb of the launcher, and pass on its warnings."""
+    result = await ByRuntime(_run_launcher, "sync", "run_launcher").of(ctx)(verb, name, ctx)
+    for line in _WARNING.findall(f"{result.text}\n{result.error_text}"):
+        ctx.warn(script_warning(line))
+    for line in _CLOSED_COPY.findall(result.text):
+        ctx.warn(Warn.APP_OTHER_COPY.saying(line))
+    return result
 
 
 def _why_missing(name: str, result: ExecResult) -> str:

@@ -10,13 +10,14 @@ from preflight.modules.support.transfer.excludes import Excludes
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.plan import SyncPlan
 from preflight.modules.support.transfer.tree import Tree, parent_of, stays_inside, without_excluded
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMED = 10
 
 
-def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> str:
+def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> NamedWarning:
     loss = ", in place of older copies" if saving.outdated else ""
-    return (
+    return Warn.APP_EDITS_SAVED.saying(
         f"files that were written on the target {verb} to {saving.root}{loss}: {_some(names)}; "
         "list in keep those that should stay"
     )
@@ -24,16 +25,16 @@ def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> str:
 
 def build_warnings(
     goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan, owner: str | None
-) -> Iterator[str]:
+) -> Iterator[NamedWarning]:
     """Yield what is worth saying once: a later apply does not repeat it."""
     if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items)):
-        yield (
+        yield Warn.APP_UNKNOWN_FILES.saying(
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
         )
         foreign = [name for name in unknown if dest.entries[name.rstrip("/")].uid != owner]
         if owner and foreign:
-            yield (
+            yield Warn.APP_CANNOT_WRITE.saying(
                 f"some of the other files in {goal.path} do not belong to the app's account: "
                 f"{_some(foreign)}; use chown -R on those that the app must write"
             )
@@ -43,9 +44,11 @@ def build_warnings(
         for name in dropped
         if excludes.match(name, is_folder=dest.entries[name].kind != "file")
     ):
-        yield f"excluded files of an earlier build stay in {goal.path}: {_some(released)}"
+        yield Warn.APP_EXCLUDED_FILES_STAY.saying(
+            f"excluded files of an earlier build stay in {goal.path}: {_some(released)}"
+        )
     if outside := [name for name, link in plan.links.items() if not stays_inside(name, link)]:
-        yield (
+        yield Warn.APP_LINK_LEAVES_BUILD.saying(
             f"links lead out of the build: {_some(outside)}; "
             f"the target must have what they name, such as {plan.links[outside[0]]}"
         )

@@ -12,6 +12,9 @@ inputs:
   folder: {type: string, default: "", description: 'the build''s place and the working directory; defaults to /opt/NAME or C:\Apps\NAME'}
   exclude: {default: [], description: patterns for what to leave out of the build}
   keep: {default: [], description: "patterns for the build's files that the machine may edit, such as settings"}
+  stop_timeout: {type: int, default: 5, description: the seconds that the app gets to close before it is killed}
+  wait_for: {default: "", description: a port or URL that must answer before the app starts}
+  probe: {default: "", description: "a port, URL or command that shows whether the app works"}
   state:
     type: string
     default: running
@@ -39,6 +42,19 @@ tasks:
         valid: "{{ args is sequence and args is not string and args is not mapping }}"
       - name: environment is a map, whose names take only letters, digits and _
         valid: '{{ environment is mapping and not environment | reject("match", "[A-Za-z_][A-Za-z0-9_]*\\Z") | list }}'
+      - name: stop_timeout is a number of seconds, from 1 to 3600
+        valid: "{{ 1 <= stop_timeout <= 3600 }}"
+      - name: wait_for is a port, host:port or URL, such as 8080 or http://localhost:8080/ready
+        valid: >-
+          {{ wait_for in ['', none] or wait_for | string is match('https?://[^\\s/?#]\\S*\\Z')
+          or wait_for | string is match('([\\w.-]+:|\\[[0-9a-fA-F:]+]:)?[1-9][0-9]*\\Z')
+          and (wait_for | string).split(':')[-1] | int <= 65535 }}
+      - name: probe is a port, host:port or URL, or a command as a list, such as [./check.sh, --quick]
+        valid: >-
+          {{ probe in ['', none] or probe | string is match('https?://[^\\s/?#]\\S*\\Z')
+          or probe | string is match('([\\w.-]+:|\\[[0-9a-fA-F:]+]:)?[1-9][0-9]*\\Z')
+          and (probe | string).split(':')[-1] | int <= 65535
+          or probe is sequence and probe is not string and probe is not mapping }}
 
   - name: Desktop
     when: &installs command != '' and state != 'absent'
@@ -62,6 +78,10 @@ tasks:
       content: |
         account={{ username | quote }}
         folder={{ (folder or '/opt/' ~ name) | quote }}
+        stop_timeout={{ stop_timeout }}
+        wait_for={{ (wait_for or '') | string | quote }}
+        probe={{ (probe if probe is string or probe is number else '') | string | quote }}
+        probe_command={{ ([] if probe is string or probe is number else probe or []) | map('string') | map('quote') | join(' ') | quote }}
         set -- {{ command | quote }} {{ args | map('string') | map('quote') | join(' ') }}
 
   - name: Start it with the desktop
@@ -77,9 +97,16 @@ tasks:
   - name: Stop
     when: state == 'stopped'
     shell:
-      cmd: /usr/local/bin/preflight-app
-      args: [stop, "{{ name }}"]
-      unless: [test, -e, "/etc/preflight/apps/{{ name }}/stopped"]
+      cmd: sh
+      env: {NAME: "{{ name }}"}
+      args: [-c, '/usr/local/bin/preflight-app stop "$NAME" && echo declared >"/etc/preflight/apps/$NAME/stopped"']
+      unless:
+        - sh
+        - -c
+        - |
+          grep -qsx declared "/etc/preflight/apps/$NAME/stopped" && exit
+          echo "$NAME is to be stopped"
+          exit 1
 
   - name: Copy the build
     when:
@@ -141,7 +168,7 @@ tasks:
           PATH=$PATH:/snap/bin:/usr/games
           [ -f "$FOLDER/$PROGRAM" ] || [ -f "$(command -v "$PROGRAM")" ] && exit
           [ "$NEW_BUILD" = false ] || doubt=", unless the new build brings it"
-          echo "preflight-warning: $PROGRAM is neither in $FOLDER nor in the PATH: check command$doubt" >&2
+          echo "preflight-warning: app_command_missing: $PROGRAM is neither in $FOLDER nor in the PATH: check command$doubt" >&2
 
   # Before the first apply, a check finds no launcher to ask.
   - name: Look for a copy that was started by hand
@@ -151,18 +178,60 @@ tasks:
     shell:
       cmd: sh
       env: {NAME: "{{ name }}"}
-      args: [-c, '/usr/local/bin/preflight-app other-copies "$NAME" 2>/dev/null | sed -n "1s/^./preflight-warning: &/p" >&2']
+      args: [-c, '/usr/local/bin/preflight-app other-copies "$NAME" 2>&1 | sed -n "/^preflight-warning: /p" >&2']
 
   - name: Look for a script that hides crashes
-    when: *installs
+    when: [*installs, not probe]
     read_only: true
     ignore_errors: true
     shell:
       cmd: sh
       env:
         NAME: "{{ name }}"
+        PROGRAM: "{{ command }}"
+        FOLDER: "{{ folder or '/opt/' ~ name }}"
         DUE: "{{ copied.changed or unpacked.changed or settings.changed }}"
-      args: [-c, '[ "$DUE" = false ] || /usr/local/bin/preflight-app hidden-crashes "$NAME" 2>/dev/null | sed -n "s/^./preflight-warning: &/p" >&2']
+      args:
+        - -c
+        - |
+          case $PROGRAM in /*) script=$PROGRAM ;; *) script=$FOLDER/$PROGRAM ;; esac
+          [ -f "$script" ] && head -c 256 "$script" | head -n 1 | grep -aqE '^#!.*\b(ba|da|z)?sh\b' || exit 0
+          lines() { sed -E 's/(^|\s)#.*//; /^\s*$/d' "$script"; }
+
+          endless='\bwhile +(true|:|\[ 1 \]|sleep [0-9.]+) *(;|$)|\b(until|while +!) +\./'
+          if [ "$DUE" = true ] && lines | grep -qE "$endless" && lines | tail -n 1 | grep -qE '\bdone\b[^&]*$'; then
+            echo "preflight-warning: app_restarts_itself: $PROGRAM has an endless loop, so crashes of its program can go" \
+              "unnoticed: drop the loop and end with 'exec PROGRAM', as the launcher restarts it; a playlist may ignore this" >&2
+          fi
+
+          # A shell gives a background job /dev/null to read. The command has it open for writing too.
+          is_background_job() {
+            [ "/proc/$1/fd/0" -ef /dev/null ] && grep -qs '^flags:.*0$' "/proc/$1/fdinfo/0" &&
+              ! grep -qsE '/lib(X11|xcb|wayland-client)[.-]' "/proc/$1/maps"
+          }
+          # Set $port if a background job listens. If the app has nothing else, the server's end is noticed.
+          find_server() {
+            sockets= has_other=false
+            for pid in $(/usr/local/bin/preflight-app processes "$NAME" 2>/dev/null); do
+              if is_background_job "$pid"; then sockets="$sockets $(readlink "/proc/$pid"/fd/*)"; else has_other=true; fi
+            done
+            port=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | SOCKETS=$sockets awk '
+              $4 == "0A" && index(ENVIRON["SOCKETS"], "socket:[" $10 "]") { sub(/.*:/, "", $2); print $2; exit }')
+            [ -n "$port" ] && $has_other
+          }
+          # A server that has just been started needs a moment. Loops and X tools are not worth waiting for.
+          jobs=$(lines | sed -E 's/&&|[<>]&|&>//g' | grep -oE '[^&]*&' | grep -vE '\b(done|unclutter|xset|xdotool)\b')
+          looks=1
+          if [ "$DUE" = true ] && [ -n "$jobs" ] && /usr/local/bin/preflight-app is-started "$NAME" | grep -q 'is started$'; then
+            looks=6
+          fi 2>/dev/null
+          until find_server; do
+            looks=$((looks - 1))
+            [ $looks != 0 ] || exit 0
+            sleep 0.5
+          done
+          echo "preflight-warning: app_background_server: $PROGRAM leaves a server in the background, whose crash would go" \
+            "unnoticed: set 'probe: $((0x$port))', or make the server an app of its own" >&2
 
   - name: Remove
     when: state == 'absent'

@@ -43,7 +43,7 @@ tasks:
           for name in "$BROWSER" "$BROWSER-browser" "$BROWSER-esr" "${BROWSER%-browser}" "${BROWSER%-esr}"; do
             command -v "$name" && exit
           done
-          echo "preflight-missing: $BROWSER is not installed, so no page will appear: check browser and package" >&2
+          echo "preflight-missing: browser_missing: $BROWSER is not installed, so no page will appear: check browser and package" >&2
 
   # A later task may create it.
   - name: Look for the account
@@ -57,7 +57,7 @@ tasks:
         - -c
         - |
           id -u -- "$ACCOUNT" 2>/dev/null && exit
-          echo "preflight-missing: there is no account $ACCOUNT: unless a task creates it, check username" >&2
+          echo "preflight-missing: browser_account_missing: there is no account $ACCOUNT: unless a task creates it, check username" >&2
 
   # A later task may write it.
   - name: Look for the page
@@ -71,7 +71,7 @@ tasks:
         - -c
         - |
           [ ! -e "$PAGE" ] || exit 0
-          echo "preflight-missing: there is no file $PAGE, so the browser will show an error: check url" >&2
+          echo "preflight-missing: browser_page_missing: there is no file $PAGE, so the browser will show an error: check url" >&2
 
   - name: Check that the running browser can be replaced
     when: restart
@@ -126,7 +126,7 @@ tasks:
             pkill -$signal -P "$(echo $running | tr ' ' ,)"
             sleep 1
           done
-          echo "preflight-missing: the browser did not exit: restart the machine" >&2
+          echo "preflight-missing: browser_not_closed: the browser did not exit: restart the machine" >&2
         - sh
         - guard
       # Only an apply fails, because a check has not installed the package.
@@ -179,6 +179,13 @@ tasks:
       content: |
         account={{ username | quote }}
         set -- /bin/sh /etc/preflight/browser.sh show{{ ' ' ~ url | quote if url is match('(file://)?/') else '' }}
+
+  # Every apply writes to this file, and its login may not be root.
+  - name: Let a repair clear the browser's crashes
+    shell:
+      cmd: install
+      args: [-m, "666", /dev/null, /etc/preflight/changed]
+      creates: /etc/preflight/changed
 
   - name: Write how the browser is started
     register: settings
