@@ -170,10 +170,79 @@ def test_start_replaces_a_launcher_of_release_0_5(pwsh, tmp_path):
             (app / "new").replace(app / "log/status")
             wait_until(lambda: not (app / "settings.json").exists())
         wait_until((tmp_path / "task-started").exists)
-        stack.enter_context(launcher(app, "{}"))
+        stack.enter_context(launcher(app, '{"format":2}'))
     assert output.result().startswith("show has been running")
     assert output.result().endswith("show is started\n")
     assert ((app / "settings.json").read_bytes(), (app / "held").exists()) == (settings, False)
+
+
+def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
+    now = int(time.monotonic())
+    up = {"format": 2, "token": "old", "phase": "running", "started": now - 100}
+    crashed = up | {"crashes": 1, "crashed": now, "cause": "exit code 7", "unhealthyUntil": now * 2}
+    ending = up | {"phase": "waiting", "endings": 3, "endedAfter": 2}
+    lines = ["START starting a", "old build", "START starting b", "a", "START starting b again"]
+    lines += ["\x1b[31mb\x07\x1b[0m", "c", "", "c", "START next start in 1 s", ""]
+    log = "\r\n".join(lines).replace("START", "2026-01-02 03:04:05 preflight:")
+    write_tree(add_app(tmp_path / "declared"), {"stopped": b"declared"})
+    add_app(tmp_path / "manual", "stopped")
+    write_tree(tmp_path, {"changed": b"old\n", "show/log/show.log": log.encode()})
+    with (
+        launcher(add_app(tmp_path / "show"), json.dumps(crashed)),
+        launcher(add_app(tmp_path / "brief"), json.dumps(ending)),
+    ):
+        output = pwsh(
+            "app stop declared; 'declared', 'manual', 'brief', 'show' | % { app health $_ };"
+            "Set-Content changed ''; app health show; Set-Content changed new; app health show"
+        )
+    _, declared, manual, brief, before, during_write, after = output.splitlines()
+    assert declared == "declared is stopped, as the playbook says"
+    assert manual == "manual is stopped: start it with 'preflight-app start manual'"
+    assert brief.startswith("brief keeps ending: it exited with 0 after 2 s, 3 times in a row: see")
+    for line in (before, during_write):
+        assert line.startswith("show has crashed in its first hour")
+        assert line.endswith("(exit code 7); last output: a | b | c")
+    assert after.startswith("show has been running")
+
+
+def test_hold_outlasts_a_slow_close_and_reports_a_kill(pwsh, tmp_path):
+    app = add_app(tmp_path / "show", stop_timeout=5)
+    write_tree(app, {"next/settings.json": b'{"stop_timeout": 600}'})
+    request, held = app / "request", app / "held"
+    with ThreadPoolExecutor() as pool, launcher(app, '{"format":2}'):
+        output = pool.submit(pwsh, "app hold show")
+        wait_until(lambda: request.exists() and request.read_text())
+        os.utime(held, (0, 0))
+        wait_until(lambda: held.stat().st_mtime)
+        (app / "new").write_text(request.read_text() + ' {"format":2,"killed":true}')
+        (app / "new").replace(app / "log/status")
+        expected = "preflight-warning: app_killed: show did not close within 600 s"
+        assert output.result().startswith(expected)
+
+
+def test_deploy_warns_of_scripts_that_hide_crashes(pwsh, tmp_path):
+    shutil.copy(ACTIONS / "windows-app/hidden-crashes.ps1", tmp_path)
+    scripts = {
+        "loop.bat": b":again\r\nshow.exe\r\ngoto again\r\nrem the end\r\n",
+        "loop.ps1": b"while ($true) {\n  ./show.exe\n}\n",
+        "retry.bat": b":again\r\nping -n 1 nas || goto again\r\nshow.exe\r\n",
+        "retry.ps1": b"while ($true) { if (Test-Path x) { break } }\n./show.exe\n",
+        "server.cmd": b"start /b node server.js\r\nshow.exe\r\n",
+    }
+    status = b'1 {"format":2,"background":"12 34"}'
+    write_tree(tmp_path, {**scripts, "Preflight Apps/server.cmd/log/status": status})
+    lines = pwsh(
+        "function Get-NetTCPConnection {"
+        "4, 34 | % { @{ OwningProcess = $_; LocalPort = 80 * $_ } } };"
+        f"$env:ProgramFiles = $env:FOLDER = $PWD; '{' '.join(scripts)}'.Split() | "
+        "% { $env:APP = $env:COMMAND = $_; ./hidden-crashes.ps1 }"
+    ).splitlines()
+    assert [line.split()[1:3] for line in lines] == [
+        ["app_restarts_itself:", "loop.bat"],
+        ["app_restarts_itself:", "loop.ps1"],
+        ["app_background_server:", "server.cmd"],
+    ]
+    assert "'probe: 2720'" in lines[-1]
 
 
 def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_path):
@@ -198,5 +267,5 @@ def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
     (line,) = pwsh(
         f"{inputs}; 'new', 'old' | % {{ $env:APP = $_; ./other-copies.ps1 }}"
     ).splitlines()
-    assert line.startswith("preflight-warning: ")
+    assert line.startswith("preflight-warning: app_other_copy: ")
     assert line.endswith("pwsh already runs: close it and remove its autostart, or new runs twice")

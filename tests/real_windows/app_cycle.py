@@ -11,6 +11,7 @@ from tests.support.folders import read_tree, write_tree
 from tests.support.waiting import wait_until
 
 NAME = "preflight-trial"
+MINIMIZE = 6
 LOG = rf"C:\Program Files\Preflight Apps\{NAME}\log\{NAME}.log"
 # A virtual environment's python.exe would be a second process.
 PYTHON = rf"{sys.base_prefix}\python.exe"
@@ -27,6 +28,17 @@ MESSAGE_BOX = b"import ctypes; ctypes.windll.user32.MessageBoxW(None, 'no film',
 TASK_DIALOG = b"""
 import ctypes
 ctypes.windll.comctl32.TaskDialog(None, None, "Error", "It failed", "no module", 1, None, None)
+"""
+# Input that stays unread makes Windows replace the hung window by a ghost.
+HANG = b"""
+import ctypes, time, tkinter
+window = tkinter.Tk()
+window.after(45_000, window.quit)
+window.mainloop()
+print("hanging")
+for flags in (0, 2):  # press Shift, and release it
+    ctypes.windll.user32.keybd_event(0x10, 0, flags, 0)
+time.sleep(900)
 """
 BUFFERING = """
 import ctypes
@@ -68,6 +80,8 @@ def run_own_app(trial):
         _expect(_focused_process() == first.pid, "the app does not have the focus")
         _expect(trial.fixture("list-python-rules") == rules, "the listener has got a firewall rule")
         trial.fixture("expect-no-firewall-prompt")
+        ctypes.windll.user32.ShowWindow(ctypes.windll.user32.GetForegroundWindow(), MINIMIZE)
+        wait_until(lambda: _focused_process() == first.pid)
         first.kill()
         wait_until(lambda: _focused_process() in {app.pid for app in _copies()} - {first.pid})
         _only_copy()
@@ -79,6 +93,9 @@ def run_own_app(trial):
 
         _expect_failure("Error: no film", deploy, "box", {**GOOD, "trial-app.py": MESSAGE_BOX})
         _expect_failure("no module", deploy, "dialog", {**GOOD, "trial-app.py": TASK_DIALOG})
+        deploy("hang", {**GOOD, "trial-app.py": HANG})
+        wait_until(lambda: _state(trial) == "unhealthy", timeout_s=90, poll_s=5)
+        _expect_failure("does not answer", trial.preflight, "app-hung", *health)
         isolated = ("-I", "-c", BUFFERING)  # ignores PYTHONUNBUFFERED
         _expect_failure("exit code 9", deploy, "buffer", GOOD, command=PYTHON, args=isolated)
         _expect_failure("exit code 4", deploy, "script", {"s.ps1": SCRIPT}, command="s.ps1")
@@ -97,6 +114,11 @@ def run_own_app(trial):
     finally:
         deploy("remove", GOOD, "absent")
     _expect(not _copies(), "the app has survived its removal")
+
+
+def _state(trial):
+    status = trial.run("app-state", ["preflight-app.cmd", "status", "--json"], None)
+    return next(app["state"] for app in json.loads(status) if app["name"] == NAME)
 
 
 def _copies():

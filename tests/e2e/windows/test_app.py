@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import psutil
 import pytest
@@ -17,7 +18,7 @@ from tests.support.windows.apps import ACTIONS, WineApp
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import write_project
-from tests.support.wine import TIMEOUT_S, wine_prefix
+from tests.support.wine import ROOT, TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
@@ -54,7 +55,7 @@ window.mainloop()
 class Show(WineApp):
     def __init__(self, wine):
         settings = {"command": wine.python_exe, "args": ["stub.py", TEXT, ""]}
-        super().__init__(wine, settings, Healthy=2, Window=2)
+        super().__init__(wine, settings, Healthy=2, Window=2, Splash=0)
         (self.folder / "environment.json").write_text(json.dumps({"TITLE": TEXT}))
 
     def build(self, version):
@@ -152,7 +153,7 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
                 (browser,) = show.processes("browser.py")
                 wait_until(lambda: "pythonw has a window" in show.log(), show.log, TIMEOUT_S)
                 browser.kill()
-                show.wait_for("only a script or helpers are left")
+                show.wait_for("it has no window: closing it")
                 show.browser_start(2)
 
                 await control("remove", "show")
@@ -176,6 +177,43 @@ async def test_in_wine_a_build_without_the_command_is_refused(tmp_path):
             assert read_tree(show.dest) == {"Größe.exe": b"2"}
 
 
+def test_in_wine_start_takes_over_from_the_launcher_of_release_0_6(tmp_path):
+    with wine_prefix(tmp_path / "prefix") as wine, ThreadPoolExecutor() as pool:
+        program = "import time; print('serving'); time.sleep(900)"
+        show = WineApp(wine, {"command": wine.python_exe, "args": ["-c", program]}, Healthy=0)
+        script = show.folder.parent / "preflight-app.ps1"
+        new_script = script.read_bytes()
+        shutil.copy(ROOT / "tests/e2e/stored/launcher_2554447/preflight-app.ps1", script)
+
+        def control(*args):
+            return wine.run("cmd", "/c", "preflight-app", *args, "show", "2>&1").stdout
+
+        with show.launcher() as old:
+            show.wait_for("serving")
+            script.write_bytes(new_script)
+            assert control("health").startswith("show has been running")
+            started = pool.submit(control, "start")
+            assert old.wait(TIMEOUT_S) == 0
+        wait_until(lambda: not (show.folder / "held").exists(), show.log, TIMEOUT_S)
+        with show.launcher():  # in place of the Task Scheduler
+            assert started.result() == "show is started\n"
+            show.wait_for("serving", 2)
+            assert sum(program in process.cmdline() for process in wine.processes()) == 1
+            assert (show.folder.parent / "changed").read_bytes() == b""
+
+
+def test_in_wine_a_crash_at_the_sign_in_is_excused_but_not_ending_again_and_again(tmp_path):
+    program = "import os; first = not os.path.exists('ran'); open('ran', 'w'); os._exit(7 * first)"
+    with wine_prefix(tmp_path / "prefix") as wine:
+        settings = {"command": wine.python_exe, "args": ["-c", program]}
+        show = WineApp(wine, settings, SignIn=900, Patience=900, Healthy=900, MaxDelay=1)
+        show.dest.mkdir()
+        with show.launcher():
+            show.wait_for("ended with exit code 7")
+            health = wine.run("cmd", "/c", "preflight-app", "health", "show", "2>&1").stdout
+    assert health.startswith("show keeps ending: it exited with 0 after ")
+
+
 def test_action_deploys_stops_and_removes_an_app_whose_account_is_signed_out(server, tmp_path):
     machine = server.machine
     folder = machine.path(r"C:\Program Files\Preflight Apps\show")
@@ -194,15 +232,17 @@ def test_action_deploys_stops_and_removes_an_app_whose_account_is_signed_out(ser
         run("apply", "--reviewed", "seen.json")
         run("check", "site.yml", "--exit-code")
 
-    values = {"args": [TEXT, 5], "environment": {"A": TEXT, "B": True}}
+    values = {"args": [TEXT, 5], "environment": {"A": TEXT, "B": True}, "probe": ["check", 1]}
     converge(username="kiosk", command="show", build="build", **values)
     assert read_tree(machine.path("C:/Apps/show")) == read_tree(build)
-    assert json.loads((folder / "settings.json").read_bytes())["args"] == [TEXT, "5"]
+    expected = {"args": [TEXT, "5"], "stop_timeout": 5, "wait_for": "", "probe": ["check", "1"]}
+    assert expected.items() <= json.loads((folder / "settings.json").read_bytes()).items()
     assert json.loads((folder / "environment.json").read_bytes()) == {"A": TEXT, "B": "true"}
     assert "run show" in machine["tasks"][r"\Preflight|show"]
     for state in ("stopped", "running"):
         converge(state=state)
-        assert (folder / "stopped").exists() == (state == "stopped")
+        declared = [file.read_text() for file in folder.glob("stopped")]
+        assert declared == ["declared"] * (state == "stopped")
     converge(state="absent")
     assert (folder.exists(), machine["tasks"]) == (False, {})
 

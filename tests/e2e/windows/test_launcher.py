@@ -4,9 +4,11 @@ import json
 import re
 import shutil
 import socket
+import threading
 import time
 import uuid
 from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
@@ -22,7 +24,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_grou
 # window.py NAME SIZE [KIND] opens a window without activating it. It ends abruptly, with the exit
 # code that appears in the file NAME.end.
 WINDOW = b"""
-import ctypes, os, sys, time
+import ctypes, os, signal, sys, time
 user32, (name, size, *kind) = ctypes.windll.user32, sys.argv[1:]
 def create(kind, style, size, parent=0, id=0):
     return user32.CreateWindowExW(0, kind, name, style, 0, 0, size, size, parent, id, None, None)
@@ -32,10 +34,23 @@ if kind:
     create("STATIC", 0x50000000, 20, window, 0xFFFF)
     create("BUTTON", 0x50000000, 20, window, 1000)
 user32.ShowWindow(window, 4)
-message, had_focus = ctypes.create_string_buffer(64), False
+message, had_focus, was_minimised = ctypes.create_string_buffer(64), False, False
 while not os.path.exists(name + ".end"):
     while user32.PeekMessageW(message, None, 0, 0, 1):
         user32.DispatchMessageW(message)
+    if os.path.exists(name + ".minimise"):
+        os.remove(name + ".minimise")
+        user32.ShowWindow(window, 6)
+        print(name, "is minimised")
+        was_minimised = True
+    elif was_minimised and not (was_minimised := user32.IsIconic(window)):
+        print(name, "is back")
+    if os.path.exists(name + ".ghost"):  # Windows hides a hung window, and shows a copy
+        os.remove(name + ".ghost")
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
+        time.sleep(5)
+        user32.ShowWindow(window, 0)
+        time.sleep(900)
     if not user32.IsWindow(window):
         sys.exit()
     if not had_focus and (had_focus := user32.GetForegroundWindow() == window):
@@ -67,10 +82,11 @@ class Exhibit(WineApp):
         write_tree(self.folder, files)
         (self.folder / "held").unlink()
 
-    def start_batch(self, *lines):
+    def start_batch(self, *lines, **settings):
         text = "\n".join(lines).replace("WINDOW", f"{self.wine.python_exe} window.py")
+        self.close()  # a running batch file would go on in the new one
         (self.dest / "start.bat").write_text(f"@echo off\n{text}\n", newline="\r\n")
-        self.start("start.bat")
+        self.start("start.bat", **settings)
 
     def end(self, name, code):
         (self.dest / "code").write_text(str(code))
@@ -97,7 +113,8 @@ class Exhibit(WineApp):
 def app(tmp_path_factory):
     prefix = tmp_path_factory.mktemp("launcher") / "prefix"
     with x_server(":94", "640x480"), wine_prefix(prefix, DISPLAY=":94") as wine:
-        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1, Answer=3, Handover=0)
+        faults = {"Splash": 0, "Fault": 1, "Window": 6, "ProbeFail": 3, "SlowStart": 900}
+        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1, Answer=3, **faults)
         write_tree(app.dest, {"window.py": WINDOW})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
@@ -114,7 +131,12 @@ def test_after_the_first_hour_only_a_second_crash_is_unhealthy(app):
     app.wait_status(crashes=2)
     health = app.control("health", "show")
     assert re.search(r"crashed 2 times, last .* \(exit code 0xC0000135: a DLL is missing", health)
+    assert len(health.splitlines()) == 1
     assert app.log().count("last words of show ✓") == 3
+    write_tree(app.folder.parent, {"changed": b"font-1\n"})
+    assert app.wait_status(token="font-1", crashes=0)["unhealthyUntil"] == 0
+    app.end("show", 7)  # in a new first hour
+    assert app.wait_status(crashes=1)["unhealthyUntil"]
 
 
 def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(app):
@@ -133,35 +155,88 @@ def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(
 
 
 def test_script_does_not_hide_the_failure_of_its_last_program(app):
-    failing = f'{app.wine.python_exe} -c "import time; time.sleep(1); import nosuch"'
-    app.start_batch("start /b WINDOW tracker 150", failing, "pause")
-    app.wait_for("No module named 'nosuch'", None)
-    app.wait_status(phase="windowless")
+    python = app.wine.python_exe
+    write_tree(app.dest, {"helper.py": b"import time; time.sleep(900)"})
+    failing = f'{python} -c "import time; time.sleep(1); import nosuch"'
+    app.start_batch(f"start /b {python} helper.py", failing, "pause")
+    app.wait_status(cause="exit code 1")
+    assert "No module named 'nosuch'" in app.log()
     write_tree(app.dest, {"server.ps1": failing.encode()})
     app.start("server.ps1")
     app.wait_status(cause="exit code 1")
-    helper = f"Start-Process -NoNewWindow {app.wine.python_exe} 'window.py bridge 150'"
-    write_tree(app.dest, {"start.ps1": f"{helper}; {failing}".encode()})
-    app.start("start.ps1")
-    app.wait_for("bridge has the focus")
-    app.wait_status(phase="windowless")
 
 
-def test_script_does_not_hide_the_end_of_its_server(app):
-    python = app.wine.python_exe
-    write_tree(app.dest, {"helper.py": b"import time; time.sleep(900)"})
-    server = f'{python} -c "import sys, time; time.sleep(1); sys.exit(int(sys.argv[1]))"'
-    app.start_batch(f"start /b {python} helper.py", f"{server} 0", "pause")
-    app.wait_status(phase="running")
-    app.wait_status(phase="windowless")
-    app.start_batch(":again", f"{server} 3", "goto again")
-    assert app.wait_status(cause="exit code 3")["unhealthyUntil"]
+def test_program_that_is_the_command_answers_for_the_windows_that_it_opens(app):
+    menu = b"""
+import subprocess, sys, time
+print("film:", subprocess.call([sys.executable, "window.py", "film", "200"]))
+time.sleep(900)
+"""
+    write_tree(app.dest, {"menu.py": menu})
+    app.start(app.wine.python_exe, "menu.py")
+    app.wait_for("film has the focus")
+    app.end("film", 3)
+    app.wait_for("film: 3")
+    assert "has been running" in app.control("health", "show")
     assert app.log().count("starting") == 1
-    script = f"Start-Process -NoNewWindow {python} helper.py\n& ./Missing.exe\n"
-    write_tree(app.dest, {"start.ps1": script.encode()})
-    app.start("start.ps1")
-    app.wait_status(cause="exit code 1")
-    assert "Missing.exe" in app.log()
+
+
+def test_minimised_exhibit_comes_back_after_a_pause_and_a_hidden_hang_is_a_hang(app):
+    app.start_batch("start /b WINDOW tracker 150", "WINDOW show 300")
+    app.wait_for("has a window", 2)
+    app.wait_for("show has the focus")
+    write_tree(app.folder, {"log/paused": b""})
+    write_tree(app.dest, {"tracker.minimise": b"", "show.minimise": b""})
+    app.wait_for("is minimised", 2)
+    assert "paused" in app.control("status")
+    assert "is back" not in app.log()
+    (app.folder / "log/paused").unlink()
+    app.wait_for("show is back")
+    write_tree(app.dest, {"show.ghost": b""})
+    app.wait_status(phase="unhealthy", detail="has a window that does not answer")
+    assert "does not answer; last output: " in app.control("health", "show")
+    assert "tracker is back" not in app.log()
+    app.close()
+    assert app.wait_status()["killed"]
+    assert "python did not close within 5 s, and was killed" in app.log()
+
+
+def test_probe_command_runs_beside_the_app_and_leaves_nothing_behind(app):
+    probe = b"""
+import os, subprocess, sys
+subprocess.Popen([sys.executable, "-c", "import time; time.sleep(900)", "left-by-probe"])
+sys.exit(0 if os.path.exists(sys.argv[1]) else 4)
+"""
+    python = app.wine.python_exe
+    write_tree(app.dest, {"probe.py": probe})
+    app.start(python, "window.py", "show", "200", probe=[python, "probe.py", "it works"])
+    app.wait_status(phase="loading", detail="fails its probe (exit code 4)")
+    (app.dest / "it works").touch()
+    app.wait_status(phase="running")
+    assert sum("left-by-probe" in process.cmdline() for process in app.wine.processes()) <= 1
+    (app.dest / "it works").unlink()
+    app.wait_status(crashes=1, cause="its probe failed")
+    assert "killed" not in app.log()
+
+
+def test_url_answers_with_a_status_below_400(app):
+    class Handler(BaseHTTPRequestHandler):
+        status = 503
+
+        def do_GET(self):
+            self.send_response(Handler.status)
+            self.send_header("Location", "/nowhere")
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{server.server_port}/ready"
+        app.start(app.wine.python_exe, "window.py", "show", "200", wait_for=url, probe=url)
+        app.wait_status(phase="waiting", detail=f"waits for {url} (HTTP status 503)")
+        Handler.status = 302
+        app.wait_status(phase="running")
+        app.close()
+        server.shutdown()
 
 
 def test_log_has_the_last_lines_of_a_program_that_buffers(app):
@@ -202,29 +277,6 @@ def test_splash_closed_helper_and_dialog_are_no_faults(app):
     app.wait_for("ended with exit code 0", 2)
     assert re.search(r"show  healthy  \d+ \w+ +0 ", app.control("status"))
     assert app.log().count("starting") == 1
-
-
-@pytest.mark.parametrize(
-    ("first", "second", "phase"), [("child", "main", "windowless"), ("main", "child", "running")]
-)
-def test_clean_exit_hands_over_only_to_a_later_window(app, first, second, phase):
-    program = b"""
-import os, subprocess, sys, time
-if sys.argv[1] == "main":
-    subprocess.Popen([sys.executable, "pair.py", "child", "150"])
-while not os.path.exists(sys.argv[1] + ".go"):
-    time.sleep(0.05)
-os.remove(sys.argv[1] + ".go")
-"""
-    write_tree(app.dest, {"pair.py": program + WINDOW})
-    app.start(app.wine.python_exe, "pair.py", "main", "300")
-    for count, name in enumerate([first, second], 1):
-        (app.dest / f"{name}.go").touch()
-        app.wait_for("has a window", count)
-    app.end("main", 0)
-    app.wait_for("ended with exit code 0")
-    assert ("healthy" in app.control("status").split()) == (phase == "running")
-    app.wait_status(phase=phase)
 
 
 def test_error_boxes_of_a_pyinstaller_build_are_quoted(app):

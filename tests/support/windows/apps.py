@@ -19,7 +19,8 @@ ACTION = files("preflight.launchers") / "windows-launcher"
 class WineApp:
     """The app "show", installed by hand, since Wine has no Task Scheduler or access rules.
 
-    ``seconds`` shortens the launcher's times: ``Healthy=2`` sets ``$HealthySeconds``.
+    ``seconds`` shortens the launcher's times: ``Healthy=2`` sets ``$HealthySeconds``. Wine's
+    desktop is always new, so the minute after the sign-in is off unless ``SignIn`` is given.
     """
 
     def __init__(self, wine, settings, **seconds):
@@ -28,8 +29,9 @@ class WineApp:
         write_tree(self.folder, {"log/show.log": b""})
         (self.folder / "settings.json").write_text(json.dumps({"folder": "C:/Show", **settings}))
         script = (ACTION / "preflight-app.ps1").read_text()
-        for name, value in seconds.items():
-            script = re.sub(rf"(?m)^(\${name}Seconds) = \d+", rf"\1 = {value}", script)
+        for name, value in ({"SignIn": 0} | seconds).items():
+            script, found = re.subn(rf"(?m)^(\${name}Seconds) = \d+", rf"\1 = {value}", script)
+            assert found, f"the launcher has no ${name}Seconds"
         (self.folder.parent / "preflight-app.ps1").write_text(script)
         command = yaml.safe_load((ACTION / "action.yml").read_text())["tasks"][1]["file"]["content"]
         command = command.replace("powershell.exe", "pwsh.exe")

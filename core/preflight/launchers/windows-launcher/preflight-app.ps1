@@ -1,50 +1,68 @@
 # Written by preflight/windows-launcher. Keeps apps running in a desktop, and controls them.
 #
-# A scheduled task starts one launcher for each app, with "run". Only the launcher can reach the
-# app's windows, so an administrator asks it through files in the folder NAME beside this script:
+# The states of an app:
+#   starting      it waits for wait_for or its next start, is younger than 15 s, or is still loading
+#   healthy       it is up
+#   unhealthy     it has crashed in its first hour or twice in an hour, keeps ending, or has had a fault for 10 s
+#   stopped, paused, updating   it stays closed on request
+#   not-running   it has no launcher, usually because its account is signed out
 #
+# The rule:
+#   1. An app is up while its command runs or, if that exited with 0, a program that it left behind.
+#      Otherwise it has ended, and is restarted. Any other exit code is a crash, and so is the failure
+#      of a program that had a window.
+#   2. A fault that lasts is a crash too: 30 s without a window after it has shown one, 30 s of a failing
+#      probe, or 60 s of a window that does not answer. In the first five minutes, a slow start is no fault.
+#   3. While the command is a running program and no script, the other programs that it starts are its
+#      own business: their exit codes do not count, and it need not replace their windows.
+#   4. Crashes from before the machine's last change do not count. One in the minute after the sign-in
+#      is not enough to be unhealthy.
+#
+# A scheduled task starts one launcher for each app, with "run". The launcher puts itself into a job
+# object, so the app is the other processes of that job, and ends with it. Only the launcher can reach
+# the app's windows, so an administrator asks it through files in the folder NAME beside this script:
 #   settings.json, environment.json   how the app is started
-#   next\      the same two, as the action wrote them. They take effect with the new build, so the
-#              old one keeps its command during a long upload
-#   stopped    the app must not run
-#   held       the same during a swap, for a limited time in case the controller is lost
-#   request    changes whenever the app is to close, and to start afresh when it may
-#   build      the name of the build, for "status"
+#   next\        the same two, as the action wrote them. They take effect with the new build
+#   stopped      the app must not run. It holds "declared" if the playbook says so
+#   held         the same during a swap, for a limited time in case the controller is lost
+#   request      changes whenever the app is to close, and to start afresh when it may
+#   build        the name of the build, for "status"
+#   ..\changed   gets a new token from each apply that changes the machine
 #
 # The account can write only to log\, which holds the log, the launcher's lock, and:
-#
 #   status        the request that was served last, and then the launcher's $Status as JSON
-#   first-start   that request, and when the app first started under it. It outlasts a reboot
+#   first-start   when the app's first hour began. It outlasts a reboot
 #   failure       why the last launcher gave up
-#   paused        an app that ends is not restarted
-#
-# The launcher puts itself into a job object. The app is every other process in that job, and ends
-# with the launcher. Test-Exhibit decides which of them is the exhibit.
+#   paused        the launcher leaves the app alone
 #
 # Functions act on the app in $Name and $App, which Invoke-ForApp sets to another.
 $ErrorActionPreference = 'Stop'
 $Verb, $Name = [string]$args[0], [string]$args[1]
 
-$CloseSeconds = 5       # from the request to close to the kill
-$InterruptSeconds = 30  # for the PowerShell that sends Ctrl+C
-$HealthySeconds = 15    # before this age, an app is starting, and even exit code 0 is a crash
-$StableSeconds = 60     # the crash of a shorter run doubles the delay
-$HourSeconds = 3600
-$WindowSeconds = 30     # behind a script, from the end of one window to the next
-$HandoverSeconds = 15   # for a stub to end, once its server is there
-$AnswerSeconds = 15     # for a visitor to close a message box
-$FocusSeconds = 60      # for a new window to get the focus, since the desktop may still be loading
-$ServerSeconds = 30     # for a page's server, before the browser starts without it
-$ProbeSeconds = 5       # between later attempts to reach that server
+$HealthySeconds = 15      # before this age, an app is starting
+$SlowStartSeconds = 300   # up to this age, it may still be loading
+$SplashSeconds = 15       # a window that lasts less may be a splash screen
+$FaultSeconds = 10        # from a fault to the state unhealthy
+$WindowSeconds = 30       # from the end of the last window to the restart
+$ProbeFailSeconds = 30    # from the first failed probe to the restart
+$HangSeconds = 60         # from a window's silence to the restart
+$ProbeSeconds = 5         # between two tries of a probe
+$TrySeconds = 5           # for one try
+$CloseSeconds = 5         # the default of stop_timeout
+$InterruptSeconds = 30    # for the PowerShell that sends Ctrl+C
+$StableSeconds = 60       # the crash of a shorter run doubles the delay
 $MaxDelaySeconds = 60
+$HourSeconds = 3600
+$SignInSeconds = 60       # the servers that an app needs may still be starting
+$AnswerSeconds = 15       # for a visitor to close a message box
+$FocusSeconds = 60        # for a new window to get the focus, since the desktop may still be loading
+$ServerSeconds = 30       # for a page's server, before the browser starts without it
 $HoldSeconds = 300
-$PatienceSeconds = 120  # for a launcher or an app to come up
-$BootSeconds = 600      # up to this uptime, a sign-in may still be on its way
+$PatienceSeconds = 120    # for a launcher or an app to come up
+$BootSeconds = 600        # up to this uptime, a sign-in may still be on its way
+
 $Bystanders = 'crash.?(pad|hand|help|report)|^(WerFault|conhost)$'  # do not keep an app running
 $Shells = 'cmd', 'powershell', 'pwsh', 'wscript', 'cscript'
-$StopProcessCode = -1
-$KillCodes = 1, $StopProcessCode  # the first is that of taskkill
-$SettingsFiles = 'environment.json', 'settings.json'
 $ExitHints = @{
     C0000005 = 'an access violation'
     C000007B = 'a DLL is damaged, or for another processor'
@@ -60,6 +78,7 @@ $StartHints = @{
 }
 $App = Join-Path $PSScriptRoot $Name
 $LogFile = Join-Path $App "log/$Name.log"
+$OwnHolds = @{}  # the files "held" that this command has written
 
 function Get-Clock {
     [long]([Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency)
@@ -71,9 +90,7 @@ function Test-File([string]$File) {
 
 # Neither function locks the other out. A missing file reads as empty.
 function Read-File([string]$File) {
-    if (-not (Test-File $File)) {
-        return ''
-    }
+    if (-not (Test-File $File)) { return '' }
     $reader = [IO.StreamReader]::new([IO.File]::Open("$App/$File", 'Open', 'Read', 'ReadWrite, Delete'))
     try { $reader.ReadToEnd() } finally { $reader.Dispose() }
 }
@@ -81,19 +98,32 @@ function Read-File([string]$File) {
 function Write-File([string]$File, [string]$Text) {
     $bytes = [Text.Encoding]::UTF8.GetBytes($Text)
     $stream = [IO.File]::Open("$App/$File", 'Create', 'Write', 'ReadWrite, Delete')
-    try {
-        $stream.Write($bytes, 0, $bytes.Length)
-        $stream.Flush($true)
-    }
-    finally {
-        $stream.Dispose()
-    }
+    try { $stream.Write($bytes, 0, $bytes.Length); $stream.Flush($true) } finally { $stream.Dispose() }
 }
 
 function Read-Json([string]$File) {
-    if ($text = Read-File $File) {
-        ConvertFrom-Json -InputObject $text
-    }
+    if ($text = Read-File $File) { ConvertFrom-Json -InputObject $text }
+}
+
+function Read-NewestSettings {
+    Read-Json $(if (Test-File 'next/settings.json') { 'next/settings.json' } else { 'settings.json' })
+}
+
+# A new value already applies to the closing that brings it in.
+function Get-StopTimeout {
+    $seconds = (Read-NewestSettings).stop_timeout
+    if ($null -eq $seconds) { $CloseSeconds } else { [int]$seconds }
+}
+
+# Return the token of the machine's last change, unless it is the known one. The file is empty during a write.
+function Get-NewToken([string]$Known) {
+    try { $token = (Read-File '../changed') -creplace '[^A-Za-z0-9-]' -replace '^(.{64}).+', '$1' } catch { return }
+    if ($token -and $token -cne $Known) { $token }
+}
+
+function Format-Line([string]$Text, [int]$Length) {
+    $line = ($Text -replace '\x1B\[[0-9;?]*[A-Za-z]' -replace '[\s\p{Cc}]+', ' ').Trim()
+    if ($line.Length -gt $Length) { $line.Substring(0, $Length - 3) + '...' } else { $line }
 }
 
 function Test-Held {
@@ -114,489 +144,421 @@ function Find-Program([psobject]$Settings) {
     foreach ($folder in @([string]$Settings.folder) + $env:PATH.Split([IO.Path]::PathSeparator)) {
         foreach ($suffix in '.exe', '.cmd', '.bat', '') {
             $path = [IO.Path]::Combine($folder.Replace('"', ''), $command + $suffix)
-            if ([IO.File]::Exists($path)) {
-                return [IO.Path]::GetFullPath($path)
-            }
+            if ([IO.File]::Exists($path)) { return [IO.Path]::GetFullPath($path) }
         }
     }
 }
 
-# --- The launcher, which runs as the account
+# --- The calls to Windows
 
 function Import-NativeCode {
     Add-Type -TypeDefinition @'
+#pragma warning disable  // WebRequest is obsolete in PowerShell 7, and all that 5.1 has
 using System;
 using System.Collections.Generic;
 using System.ComponentModel;
+using System.Diagnostics;
 using System.IO;
+using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading;
+using System.Threading.Tasks;
 
-namespace Preflight
-{
-    public class AppJob
-    {
-        const int ProcessIdList = 3, ExtendedLimits = 9, FlagsOffset = 16, MaxProcesses = 4096;
-        const int NoCrashDialog = 0x400, KillOnClose = 0x2000, FailCriticalErrors = 1;
-        static IntPtr job;
+namespace Preflight {
+public class AppJob {
+    const int ProcessIdList = 3, ExtendedLimits = 9, FlagsOffset = 16, MaxProcesses = 4096;
+    const int NoCrashDialog = 0x400, KillOnClose = 0x2000, FailCriticalErrors = 1;
+    static readonly IntPtr job = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);
+    static readonly IntPtr probes = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);  // nested in the first
 
-        [DllImport("kernel32.dll")] static extern IntPtr GetCurrentProcess();
-        [DllImport("kernel32.dll")] static extern int SetErrorMode(int mode);
-        [DllImport("kernel32.dll")] static extern IntPtr CreateJobObjectW(IntPtr security, IntPtr name);
-        [DllImport("kernel32.dll", SetLastError = true)]
-        static extern bool AssignProcessToJobObject(IntPtr job, IntPtr process);
-        [DllImport("kernel32.dll", SetLastError = true)]
-        static extern bool SetInformationJobObject(IntPtr job, int kind, byte[] data, int size);
-        [DllImport("kernel32.dll", SetLastError = true)]
-        static extern bool QueryInformationJobObject(IntPtr job, int kind, [Out] byte[] data, int size, IntPtr used);
+    [DllImport("kernel32.dll")] static extern int SetErrorMode(int mode);
+    [DllImport("kernel32.dll")] static extern IntPtr CreateJobObjectW(IntPtr security, IntPtr name);
+    [DllImport("kernel32.dll")] static extern bool TerminateJobObject(IntPtr job, int code);
+    [DllImport("kernel32.dll")] static extern bool IsProcessInJob(IntPtr process, IntPtr job, out bool result);
+    [DllImport("kernel32.dll", SetLastError = true)] static extern bool AssignProcessToJobObject(IntPtr job, IntPtr process);
+    [DllImport("kernel32.dll", SetLastError = true)]
+    static extern bool SetInformationJobObject(IntPtr job, int kind, byte[] data, int size);
+    [DllImport("kernel32.dll", SetLastError = true)]
+    static extern bool QueryInformationJobObject(IntPtr job, int kind, [Out] byte[] data, int size, IntPtr used);
 
-        public static void Enter()
-        {
-            // The app inherits this. Without it, a program that lacks a DLL waits behind a box
-            // that belongs to Windows, instead of ending.
-            SetErrorMode(FailCriticalErrors);
-            // JOBOBJECT_EXTENDED_LIMIT_INFORMATION, of which only the flags are set.
-            byte[] limits = new byte[IntPtr.Size == 8 ? 144 : 112];
-            BitConverter.GetBytes(NoCrashDialog | KillOnClose).CopyTo(limits, FlagsOffset);
-            job = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);
-            if (!SetInformationJobObject(job, ExtendedLimits, limits, limits.Length)
-                || !AssignProcessToJobObject(job, GetCurrentProcess()))
+    public static void Enter() {
+        // The app inherits this. Without it, a program that lacks a DLL waits behind a box of Windows.
+        SetErrorMode(FailCriticalErrors);
+        byte[] limits = new byte[IntPtr.Size == 8 ? 144 : 112];  // JOBOBJECT_EXTENDED_LIMIT_INFORMATION
+        BitConverter.GetBytes(NoCrashDialog | KillOnClose).CopyTo(limits, FlagsOffset);
+        using (Process self = Process.GetCurrentProcess())
+            if (!SetInformationJobObject(job, ExtendedLimits, limits, limits.Length) || !AssignProcessToJobObject(job, self.Handle))
                 throw new Win32Exception();
-        }
-
-        public static int[] GetProcessIds()
-        {
-            // JOBOBJECT_BASIC_PROCESS_ID_LIST: two counts, and then the IDs.
-            byte[] list = new byte[8 + MaxProcesses * IntPtr.Size];
-            if (!QueryInformationJobObject(job, ProcessIdList, list, list.Length, IntPtr.Zero))
-                throw new Win32Exception();
-            int[] ids = new int[BitConverter.ToInt32(list, 4)];
-            for (int i = 0; i < ids.Length; i++)
-                ids[i] = BitConverter.ToInt32(list, 8 + i * IntPtr.Size);
-            return ids;
-        }
     }
 
-    // A process of the job. Its handle keeps the exit code available, and the ID from being reused.
-    public class AppProcess
-    {
-        const int QueryAndWait = 0x101000;
-        readonly IntPtr handle;
-        public readonly int Id, ParentId;
-        public readonly long Created;
-        public readonly string Name;
-        public readonly bool IsSystemTool;
-        public long Area;  // of its largest window so far
-        public long Shown;  // when its first window was seen
-        public AppProcess Parent, LastChild;
-        public AppProcess LastProgram;  // its last child that is no system tool
-        public bool IsInBackground;  // its parent has started another while it ran
-        public long Ended;
-        public int ExitCode;
-        public bool HasFailed;
+    public static IEnumerable<int> GetProcessIds() {
+        byte[] list = new byte[8 + MaxProcesses * IntPtr.Size];  // two counts, and then the IDs
+        if (!QueryInformationJobObject(job, ProcessIdList, list, list.Length, IntPtr.Zero))
+            throw new Win32Exception();
+        for (int i = 0; i < BitConverter.ToInt32(list, 4); i++)
+            yield return BitConverter.ToInt32(list, 8 + i * IntPtr.Size);
+    }
 
-        [DllImport("kernel32.dll")] static extern IntPtr OpenProcess(int access, bool inherit, int id);
-        [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
-        [DllImport("kernel32.dll")] static extern int WaitForSingleObject(IntPtr handle, int milliseconds);
-        [DllImport("kernel32.dll")] static extern bool GetExitCodeProcess(IntPtr process, out int code);
-        [DllImport("kernel32.dll")]
-        static extern bool GetProcessTimes(IntPtr process, out long created, out long ended, out long kernel, out long user);
-        [DllImport("kernel32.dll", CharSet = CharSet.Unicode)]
-        static extern bool QueryFullProcessImageNameW(IntPtr process, int flags, StringBuilder path, ref int size);
-        [DllImport("ntdll.dll")]
-        static extern int NtQueryInformationProcess(IntPtr process, int kind, [Out] IntPtr[] data, int size, IntPtr used);
+    public static void AddProbe(IntPtr process) { AssignProcessToJobObject(probes, process); }
+    public static void KillProbes() { TerminateJobObject(probes, 1); }
+    public static bool IsProbe(IntPtr process) {
+        bool result;
+        return IsProcessInJob(process, probes, out result) && result;
+    }
+}
 
-        public AppProcess(int id)
-        {
-            Id = id;
-            handle = OpenProcess(QueryAndWait, false, id);
-            long unused;
-            GetProcessTimes(handle, out Created, out unused, out unused, out unused);
-            int size = 1024;
-            StringBuilder path = new StringBuilder(size);
-            bool hasName = QueryFullProcessImageNameW(handle, 0, path, ref size);
-            Name = hasName ? Path.GetFileNameWithoutExtension(path.ToString()) : "";
-            IsSystemTool = path.ToString().StartsWith(Environment.SystemDirectory, StringComparison.OrdinalIgnoreCase);
-            IntPtr[] basics = new IntPtr[6];  // PROCESS_BASIC_INFORMATION
-            NtQueryInformationProcess(handle, 0, basics, basics.Length * IntPtr.Size, IntPtr.Zero);
-            ParentId = (int)basics[5].ToInt64();
-        }
-
-        // Look for other processes than the known ones for a while, and return them, oldest first.
-        public static AppProcess[] Collect(int[] known, int looks, int milliseconds)
-        {
-            List<AppProcess> found = new List<AppProcess>();
-            for (int look = 0; look < looks; look++)
-            {
-                Thread.Sleep(milliseconds / looks);
-                foreach (int id in AppJob.GetProcessIds())
-                {
-                    if (Array.IndexOf(known, id) >= 0 || found.Exists(other => other.Id == id))
-                        continue;
-                    AppProcess process = new AppProcess(id);
-                    bool hasTime = process.Created > 0 && process.Created < DateTime.UtcNow.AddDays(1).ToFileTimeUtc();
-                    if (process.Name == "" || !hasTime)  // it is still being created, or is gone
-                        process.Close();
-                    else
-                        found.Add(process);
-                }
+// Each try runs in the background. Its result is the reason for a failure, or else empty.
+public class AppProbe {
+    public static Task<string> Run(ProcessStartInfo start, int seconds) {
+        Process process = Process.Start(start);
+        AppJob.AddProbe(process.Handle);
+        return Task.Run(() => {
+            using (process) {
+                bool hasEnded = process.WaitForExit(1000 * seconds);
+                AppJob.KillProbes();
+                return !hasEnded ? "no answer" : process.ExitCode == 0 ? "" : "exit code " + process.ExitCode;
             }
-            found.Sort((first, second) => first.Created.CompareTo(second.Created));
-            return found.ToArray();
-        }
-
-        public bool HasEnded()
-        {
-            long unused;
-            if (Ended == 0 && WaitForSingleObject(handle, 0) == 0 && GetExitCodeProcess(handle, out ExitCode))
-                GetProcessTimes(handle, out unused, out Ended, out unused, out unused);
-            return Ended != 0;
-        }
-
-        public bool EndedAfter(int seconds)
-        {
-            return Ended - Created >= seconds * TimeSpan.TicksPerSecond;
-        }
-
-        public void Adopt(AppProcess child)
-        {
-            if (LastChild != null)
-                LastChild.IsInBackground = !LastChild.HasEnded() || LastChild.Ended > child.Created;
-            child.Parent = this;
-            LastChild = child;
-            if (!child.IsSystemTool)
-                LastProgram = child;
-        }
-
-        public void Close() { CloseHandle(handle); }
+        });
     }
 
-    // The C runtime and Python hold back what they print to a pipe, but not to a device. They learn
-    // which it is from a table in STARTUPINFO.lpReserved2, which Process.Start cannot pass.
-    public class UnbufferedProgram
-    {
-        const int UseStandardHandles = 0x100, UnicodeEnvironment = 0x400, NoConsoleWindow = 0x8000000, StandardInput = -10;
-        const byte OpenDevice = 0x41;  // FOPEN | FDEV
-
-        [StructLayout(LayoutKind.Sequential)]
-        public struct StartupInfo
-        {
-            public int Size;
-            public IntPtr Reserved, Desktop, Title;
-            public int X, Y, Width, Height, Columns, Rows, Fill, Flags;
-            public short Show, TableSize;
-            public IntPtr Table, Input, Output, Error;
-        }
-
-        [DllImport("kernel32.dll")] static extern IntPtr GetStdHandle(int kind);
-        [DllImport("kernel32.dll")] static extern int GetProcessId(IntPtr process);
-        [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
-        [DllImport("kernel32.dll", CharSet = CharSet.Unicode, SetLastError = true)]
-        static extern bool CreateProcessW(
-            string program, StringBuilder line, IntPtr processSecurity, IntPtr threadSecurity, bool inherit,
-            int flags, byte[] environment, string folder, ref StartupInfo startup, [Out] IntPtr[] created);
-
-        // A count, the flags of each file, and their handles. The entry for the input is empty.
-        static byte[] BuildTable(IntPtr output, IntPtr error)
-        {
-            MemoryStream table = new MemoryStream();
-            table.Write(BitConverter.GetBytes(3), 0, 4);
-            table.Write(new byte[] { 0, OpenDevice, OpenDevice }, 0, 3);
-            foreach (long handle in new long[] { -1, output.ToInt64(), error.ToInt64() })
-                table.Write(BitConverter.GetBytes(handle), 0, IntPtr.Size);
-            return table.ToArray();
-        }
-
-        public static AppProcess Start(string line, string folder, string[] variables, IntPtr output, IntPtr error)
-        {
-            Array.Sort(variables, StringComparer.OrdinalIgnoreCase);
-            byte[] environment = Encoding.Unicode.GetBytes(string.Join("\0", variables) + "\0\0");
-            byte[] table = BuildTable(output, error);
-            GCHandle pinned = GCHandle.Alloc(table, GCHandleType.Pinned);
-            StartupInfo startup = new StartupInfo
-            {
-                Size = Marshal.SizeOf(typeof(StartupInfo)), Flags = UseStandardHandles,
-                Table = pinned.AddrOfPinnedObject(), TableSize = (short)table.Length,
-                Input = GetStdHandle(StandardInput), Output = output, Error = error
-            };
-            IntPtr[] created = new IntPtr[4];  // PROCESS_INFORMATION, which begins with two handles
-            try
-            {
-                if (!CreateProcessW(null, new StringBuilder(line), IntPtr.Zero, IntPtr.Zero, true,
-                        UnicodeEnvironment | NoConsoleWindow, environment, folder, ref startup, created))
-                    throw new Win32Exception();
+    public static Task<string> Ask(Uri address, int seconds) {
+        return Task.Run(() => {
+            try {
+                if (address.Scheme == "tcp") new System.Net.Sockets.TcpClient(address.DnsSafeHost, address.Port).Close();
+                else Get(address, seconds);
+                return "";
             }
-            finally { pinned.Free(); }
-            AppProcess process = new AppProcess(GetProcessId(created[0]));
-            CloseHandle(created[0]);
-            CloseHandle(created[1]);
-            return process;
-        }
-    }
-
-    public class AppWindow
-    {
-        const int StyleIndex = -16, Caption = 0xC00000, MinimizeBox = 0x20000, Minimized = 0x20000000;
-        const int StaticKind = 0x1F, Icon = 3, Bitmap = 14, ButtonKind = 0xF, DefaultButton = 1, ReadOnly = 0x800;
-        const int LastStandardButton = 11, MessageBoxText = 0xFFFF, GetText = 0xD, AbortIfHung = 2;
-        public readonly IntPtr Handle;
-        public readonly int ProcessId;
-        public readonly long Area;
-        public readonly bool IsGraphical;
-        readonly string className;
-        readonly int style;
-
-        delegate bool Visitor(IntPtr window, IntPtr unused);
-        [DllImport("user32.dll")] static extern bool EnumWindows(Visitor visit, IntPtr unused);
-        [DllImport("user32.dll")] static extern bool EnumChildWindows(IntPtr parent, Visitor visit, IntPtr unused);
-        [DllImport("user32.dll")] static extern bool IsWindowVisible(IntPtr window);
-        [DllImport("user32.dll")] static extern int GetWindowThreadProcessId(IntPtr window, out int process);
-        [DllImport("user32.dll")] static extern bool GetWindowRect(IntPtr window, [Out] int[] edges);
-        [DllImport("user32.dll")] static extern int GetWindowLongW(IntPtr window, int index);
-        [DllImport("user32.dll")] static extern int GetDlgCtrlID(IntPtr window);
-        [DllImport("user32.dll")] static extern int GetSystemMetrics(int index);
-        [DllImport("user32.dll")] static extern IntPtr GetForegroundWindow();
-        [DllImport("user32.dll")] static extern bool SetForegroundWindow(IntPtr window);
-        [DllImport("user32.dll")] static extern int SendInput(int count, byte[] inputs, int size);
-        [DllImport("user32.dll", CharSet = CharSet.Unicode)]
-        static extern int GetClassNameW(IntPtr window, StringBuilder name, int size);
-        [DllImport("user32.dll", CharSet = CharSet.Unicode)]
-        static extern IntPtr SendMessageTimeoutW(
-            IntPtr window, int message, IntPtr size, StringBuilder text, int flags, int milliseconds, out IntPtr result);
-
-        AppWindow(IntPtr handle)
-        {
-            Handle = handle;
-            GetWindowThreadProcessId(handle, out ProcessId);
-            int[] edges = new int[4];
-            GetWindowRect(handle, edges);
-            Area = (long)(edges[2] - edges[0]) * (edges[3] - edges[1]);
-            StringBuilder name = new StringBuilder(256);
-            GetClassNameW(handle, name, name.Capacity);
-            className = name.ToString().ToLowerInvariant();
-            IsGraphical = Area > 1 && !Is("consolewindowclass", "pseudoconsolewindow", "wineconsoleclass", "sysshadow");
-            style = GetWindowLongW(handle, StyleIndex);
-        }
-
-        static List<AppWindow> ListVisible(IntPtr parent)
-        {
-            List<AppWindow> found = new List<AppWindow>();
-            Visitor collect = delegate(IntPtr handle, IntPtr unused)
-            {
-                if (IsWindowVisible(handle))
-                    found.Add(new AppWindow(handle));
-                return true;
-            };
-            if (parent == IntPtr.Zero)
-                EnumWindows(collect, IntPtr.Zero);
-            else
-                EnumChildWindows(parent, collect, IntPtr.Zero);
-            return found;
-        }
-
-        public static AppWindow[] Of(int[] processIds)
-        {
-            return ListVisible(IntPtr.Zero).FindAll(window => Array.IndexOf(processIds, window.ProcessId) >= 0).ToArray();
-        }
-
-        public static long ScreenArea()
-        {
-            return (long)GetSystemMetrics(0) * GetSystemMetrics(1);
-        }
-
-        bool Is(params string[] classes)
-        {
-            return Array.IndexOf(classes, className) >= 0;
-        }
-
-        string ReadText()
-        {
-            IntPtr length;
-            StringBuilder text = new StringBuilder(4096);
-            SendMessageTimeoutW(Handle, GetText, (IntPtr)text.Capacity, text, AbortIfHung, 1000, out length);
-            return text.ToString();
-        }
-
-        public bool IsTaskDialog()
-        {
-            return ListVisible(Handle).Exists(control => control.Is("directuihwnd"));
-        }
-
-        // A message box, a task dialog, or the dialog of PyInstaller, with only an icon, text and
-        // standard buttons. The kind of icon says nothing, since many errors have none.
-        public bool IsErrorBox()
-        {
-            if (!Is("#32770") || (style & MinimizeBox) != 0)
-                return false;
-            bool hasButton = false, isMessage = false;
-            foreach (AppWindow control in ListVisible(Handle))
-            {
-                int id = GetDlgCtrlID(control.Handle), kind = control.style & StaticKind;
-                bool isText = control.Is("edit") && (control.style & ReadOnly) != 0;
-                if (control.Is("button") && (control.style & ButtonKind) <= DefaultButton && id <= LastStandardButton)
-                    hasButton = true;
-                else if (control.Is("static") && kind != Bitmap)
-                    isMessage |= kind == Icon || id == MessageBoxText;
-                else if (control.Is("directuihwnd"))
-                    isMessage = true;
-                else if (control.Area > 0 && !isText && !control.Is("ctrlnotifysink", "syslink", "scrollbar"))
-                    return false;
+            catch (Exception error) {
+                WebException refusal = error as WebException;
+                using (HttpWebResponse response = refusal == null ? null : refusal.Response as HttpWebResponse)
+                    return response == null ? error.GetBaseException().Message : "HTTP status " + (int)response.StatusCode;
             }
-            return hasButton && isMessage;
-        }
-
-        public string ReadMessage()
-        {
-            string message = ReadText() + ":";
-            foreach (AppWindow control in ListVisible(Handle))
-                if (control.Is("edit", "syslink") || control.Is("static") && (control.style & StaticKind) != Icon)
-                    message += " " + control.ReadText();
-            return message;
-        }
-
-        // Return whether its program has the focus. It is not taken from another exhibit that fills
-        // the screen, unless this window does too.
-        public bool TakeFocus(bool onlyFromDesktop)
-        {
-            AppWindow front = new AppWindow(GetForegroundWindow());
-            if (front.ProcessId == ProcessId)
-                return true;
-            long screen = ScreenArea();
-            bool isDesktop = front.Is("", "#32769", "progman", "workerw", "shell_traywnd");
-            bool isExhibit = front.Area >= screen && (front.style & Caption) != Caption;
-            if ((style & Minimized) != 0 || !isDesktop && (onlyFromDesktop || isExhibit && Area < screen))
-                return false;
-            // Windows lets the source of the last input move the focus. This is an empty mouse event.
-            byte[] input = new byte[IntPtr.Size == 8 ? 40 : 28];
-            SendInput(1, input, input.Length);
-            return SetForegroundWindow(Handle);
-        }
+        });
     }
 
-    public class AppConsole
-    {
-        [DllImport("kernel32.dll")] static extern bool FreeConsole();
-        [DllImport("kernel32.dll")] static extern bool AttachConsole(int id);
-        [DllImport("kernel32.dll")] static extern int GetConsoleProcessList([Out] int[] ids, int count);
-        [DllImport("kernel32.dll")] static extern bool SetConsoleCtrlHandler(IntPtr handler, bool ignore);
-        [DllImport("kernel32.dll")] static extern bool GenerateConsoleCtrlEvent(int signal, int group);
+    static void Get(Uri address, int seconds) {
+        if (ServicePointManager.SecurityProtocol != 0)  // an older .NET does not leave the choice to Windows
+            ServicePointManager.SecurityProtocol |= SecurityProtocolType.Tls12;
+        HttpWebRequest request = WebRequest.CreateHttp(address);
+        request.Timeout = 1000 * seconds;
+        request.AllowAutoRedirect = request.KeepAlive = false;
+        request.ServerCertificateValidationCallback = delegate { return true; };  // only the status is read
+        if (address.IsLoopback) request.Proxy = null;
+        request.GetResponse().Close();
+    }
+}
 
-        // A program inherits whether it ignores Ctrl+C.
-        public static void AllowInterrupts() { SetConsoleCtrlHandler(IntPtr.Zero, false); }
+// A process of the job. Its handle keeps the exit code available, and the ID from being reused.
+public class AppProcess {
+    const int QueryAndWait = 0x101000;
+    readonly IntPtr handle;
+    public readonly int Id, ParentId;
+    public readonly long Created;
+    public readonly string Name;
+    public readonly bool IsSystemTool;
+    public bool IsBystander, HadWindow;
+    public int ExitCode;
 
-        // Press Ctrl+C once in each console of these processes. The caller loses its own console.
-        public static void Interrupt(int[] ids)
-        {
-            List<int> reached = new List<int>();
-            foreach (int id in ids)
-            {
-                if (reached.Contains(id))
-                    continue;
-                FreeConsole();
-                if (!AttachConsole(id))
-                    continue;
-                int[] attached = new int[1024];
-                GetConsoleProcessList(attached, attached.Length);
-                reached.AddRange(attached);
-                SetConsoleCtrlHandler(IntPtr.Zero, true);
-                GenerateConsoleCtrlEvent(0, 0);
-                Thread.Sleep(100);
+    [DllImport("kernel32.dll")] static extern IntPtr OpenProcess(int access, bool inherit, int id);
+    [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
+    [DllImport("kernel32.dll")] static extern int WaitForSingleObject(IntPtr handle, int milliseconds);
+    [DllImport("kernel32.dll")] static extern bool GetExitCodeProcess(IntPtr process, out int code);
+    [DllImport("kernel32.dll")]
+    static extern bool GetProcessTimes(IntPtr process, out long created, out long ended, out long kernel, out long user);
+    [DllImport("kernel32.dll", CharSet = CharSet.Unicode)]
+    static extern bool QueryFullProcessImageNameW(IntPtr process, int flags, StringBuilder path, ref int size);
+    [DllImport("ntdll.dll")]
+    static extern int NtQueryInformationProcess(IntPtr process, int kind, [Out] IntPtr[] data, int size, IntPtr used);
+
+    public AppProcess(int id) {
+        Id = id;
+        handle = OpenProcess(QueryAndWait, false, id);
+        long unused;
+        GetProcessTimes(handle, out Created, out unused, out unused, out unused);
+        int size = 1024;
+        StringBuilder path = new StringBuilder(size);
+        Name = QueryFullProcessImageNameW(handle, 0, path, ref size) ? Path.GetFileNameWithoutExtension(path.ToString()) : "";
+        IsSystemTool = path.ToString().StartsWith(Environment.SystemDirectory, StringComparison.OrdinalIgnoreCase);
+        IsBystander = AppJob.IsProbe(handle);
+        IntPtr[] basics = new IntPtr[6];  // PROCESS_BASIC_INFORMATION
+        NtQueryInformationProcess(handle, 0, basics, basics.Length * IntPtr.Size, IntPtr.Zero);
+        ParentId = (int)basics[5].ToInt64();
+    }
+
+    // Return the new processes of the next quarter second, oldest first. A bad build may end within milliseconds.
+    public static List<AppProcess> Collect(int[] known) {
+        List<AppProcess> found = new List<AppProcess>();
+        for (Stopwatch time = Stopwatch.StartNew(); time.ElapsedMilliseconds < 250; Thread.Sleep(10))
+            foreach (int id in AppJob.GetProcessIds()) {
+                if (Array.IndexOf(known, id) >= 0 || found.Exists(other => other.Id == id)) continue;
+                AppProcess process = new AppProcess(id);
+                bool hasTime = process.Created > 0 && process.Created < DateTime.UtcNow.AddDays(1).ToFileTimeUtc();
+                if (process.Name != "" && hasTime) found.Add(process);
+                else process.Close();  // it is still being created, or is gone
             }
-        }
+        found.Sort((first, second) => first.Created.CompareTo(second.Created));
+        return found;
     }
 
-    public class FileType
-    {
-        const int IgnoreUnknown = 0x400, Executable = 2;
+    public bool HasEnded() { return WaitForSingleObject(handle, 0) == 0 && GetExitCodeProcess(handle, out ExitCode); }
+    public void Close() { CloseHandle(handle); }
+}
 
-        [DllImport("shlwapi.dll", CharSet = CharSet.Unicode)]
-        static extern int AssocQueryStringW(int flags, int kind, string extension, string verb, StringBuilder text, ref int size);
+// The C runtime and Python hold back what they print to a pipe, but not to a device. They learn
+// which it is from a table in STARTUPINFO.lpReserved2, which Process.Start cannot pass.
+public class AppStarter {
+    const int UseStandardHandles = 0x100, UnicodeEnvironment = 0x400, NoConsoleWindow = 0x8000000, StandardInput = -10;
+    const int IgnoreUnknown = 0x400, Executable = 2;
+    const byte OpenDevice = 0x41;  // FOPEN | FDEV
 
-        // Return the program that a double click would start, or null.
-        public static string FindProgram(string extension)
-        {
-            int size = 1024;
-            StringBuilder path = new StringBuilder(size);
-            return AssocQueryStringW(IgnoreUnknown, Executable, extension, null, path, ref size) == 0 ? path.ToString() : null;
-        }
+    public struct StartupInfo {
+        public int Size;
+        public IntPtr Reserved, Desktop, Title;
+        public int X, Y, Width, Height, Columns, Rows, Fill, Flags;
+        public short Show, TableSize;
+        public IntPtr Table, Input, Output, Error;
     }
 
-    public class AppLog
-    {
-        const int MaxBytes = 2000000, LineEndMilliseconds = 1000;
-        static readonly object writing = new object();
-        static bool isInLine;
+    [DllImport("kernel32.dll")] static extern IntPtr GetStdHandle(int kind);
+    [DllImport("kernel32.dll")] static extern int GetProcessId(IntPtr process);
+    [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
+    [DllImport("kernel32.dll", CharSet = CharSet.Unicode, SetLastError = true)]
+    static extern bool CreateProcessW(string program, StringBuilder line, IntPtr processSecurity, IntPtr threadSecurity,
+        bool inherit, int flags, byte[] environment, string folder, ref StartupInfo startup, [Out] IntPtr[] created);
+    [DllImport("shlwapi.dll", CharSet = CharSet.Unicode)]
+    static extern int AssocQueryStringW(int flags, int kind, string extension, string verb, StringBuilder text, ref int size);
 
-        // The app must run even without a log, so output that cannot be written is dropped.
-        public static void Append(string path, byte[] data, int count)
-        {
+    public static AppProcess Start(string line, string folder, string[] variables, IntPtr output, IntPtr error, bool unbuffered) {
+        Array.Sort(variables, StringComparer.OrdinalIgnoreCase);
+        byte[] environment = Encoding.Unicode.GetBytes(string.Join("\0", variables) + "\0\0");
+        // The count 3, the flags of each file, and their handles. The entry for the input is empty.
+        MemoryStream table = new MemoryStream();
+        table.Write(new byte[] { 3, 0, 0, 0, 0, OpenDevice, OpenDevice }, 0, 7);
+        foreach (long handle in new long[] { -1, output.ToInt64(), error.ToInt64() })
+            table.Write(BitConverter.GetBytes(handle), 0, IntPtr.Size);
+        GCHandle pinned = GCHandle.Alloc(table.ToArray(), GCHandleType.Pinned);
+        StartupInfo startup = new StartupInfo {
+            Size = Marshal.SizeOf(typeof(StartupInfo)), Flags = UseStandardHandles,
+            Table = unbuffered ? pinned.AddrOfPinnedObject() : IntPtr.Zero, TableSize = (short)(unbuffered ? table.Length : 0),
+            Input = GetStdHandle(StandardInput), Output = output, Error = error
+        };
+        IntPtr[] created = new IntPtr[4];  // PROCESS_INFORMATION, which begins with two handles
+        bool hasStarted = CreateProcessW(null, new StringBuilder(line), IntPtr.Zero, IntPtr.Zero, true,
+            UnicodeEnvironment | NoConsoleWindow, environment, folder, ref startup, created);
+        pinned.Free();
+        if (!hasStarted) throw new Win32Exception();
+        AppProcess process = new AppProcess(GetProcessId(created[0]));
+        CloseHandle(created[0]);
+        CloseHandle(created[1]);
+        return process;
+    }
+
+    // Return the program that a double click would start, or null.
+    public static string FindOpener(string extension) {
+        int size = 1024;
+        StringBuilder path = new StringBuilder(size);
+        return AssocQueryStringW(IgnoreUnknown, Executable, extension, null, path, ref size) == 0 ? path.ToString() : null;
+    }
+}
+
+public class AppWindow {
+    const int StyleIndex = -16, Caption = 0xC00000, MinimizeBox = 0x20000, Minimized = 0x20000000, ShowRestored = 9;
+    const int StaticKind = 0x1F, Icon = 3, Bitmap = 14, ButtonKind = 0xF, DefaultButton = 1, ReadOnly = 0x800;
+    const int LastStandardButton = 11, MessageBoxText = 0xFFFF, NullMessage = 0, GetText = 0xD, AbortIfHung = 2;
+    public readonly IntPtr Handle;
+    public readonly int ProcessId;
+    public readonly long Area;
+    public readonly bool IsGraphical, IsMinimized;
+    readonly string className;
+    readonly int style;
+
+    delegate bool Visitor(IntPtr window, IntPtr unused);
+    [DllImport("user32.dll")] static extern bool EnumChildWindows(IntPtr parent, Visitor visit, IntPtr unused);
+    [DllImport("user32.dll")] static extern bool IsWindowVisible(IntPtr window);
+    [DllImport("user32.dll")] static extern int GetWindowThreadProcessId(IntPtr window, out int process);
+    [DllImport("user32.dll")] static extern bool GetWindowRect(IntPtr window, [Out] int[] edges);
+    [DllImport("user32.dll")] static extern int GetWindowLongW(IntPtr window, int index);
+    [DllImport("user32.dll")] static extern int GetDlgCtrlID(IntPtr window);
+    [DllImport("user32.dll")] static extern int GetSystemMetrics(int index);
+    [DllImport("user32.dll")] static extern IntPtr GetForegroundWindow();
+    [DllImport("user32.dll")] static extern bool SetForegroundWindow(IntPtr window);
+    [DllImport("user32.dll")] static extern bool ShowWindowAsync(IntPtr window, int command);
+    [DllImport("user32.dll")] static extern int SendInput(int count, byte[] inputs, int size);
+    [DllImport("user32.dll")] static extern bool EnumWindows(Visitor visit, IntPtr unused);
+    [DllImport("user32.dll", CharSet = CharSet.Unicode)] static extern int GetClassNameW(IntPtr window, StringBuilder name, int size);
+    [DllImport("user32.dll", CharSet = CharSet.Unicode)]
+    static extern IntPtr SendMessageTimeoutW(IntPtr window, int message, IntPtr size, StringBuilder text, int flags, int ms, out IntPtr result);
+
+    AppWindow(IntPtr handle) {
+        Handle = handle;
+        GetWindowThreadProcessId(handle, out ProcessId);
+        int[] edges = new int[4];
+        GetWindowRect(handle, edges);
+        Area = (long)(edges[2] - edges[0]) * (edges[3] - edges[1]);
+        StringBuilder name = new StringBuilder(256);
+        GetClassNameW(handle, name, name.Capacity);
+        className = name.ToString().ToLowerInvariant();
+        style = GetWindowLongW(handle, StyleIndex);
+        IsMinimized = (style & Minimized) != 0;
+        IsGraphical = Area > 1 && !Is("consolewindowclass", "pseudoconsolewindow", "wineconsoleclass", "sysshadow");
+    }
+
+    static List<AppWindow> ListVisible(IntPtr parent) {
+        List<AppWindow> found = new List<AppWindow>();
+        Visitor collect = (handle, unused) => {
+            if (IsWindowVisible(handle)) found.Add(new AppWindow(handle));
+            return true;
+        };
+        if (parent == IntPtr.Zero) EnumWindows(collect, IntPtr.Zero);
+        else EnumChildWindows(parent, collect, IntPtr.Zero);
+        return found;
+    }
+
+    public static List<AppWindow> Of(int[] processIds) {
+        return ListVisible(IntPtr.Zero).FindAll(window => window.IsGraphical && Array.IndexOf(processIds, window.ProcessId) >= 0);
+    }
+
+    bool Is(params string[] classes) { return Array.IndexOf(classes, className) >= 0; }
+    public bool IsTaskDialog() { return ListVisible(Handle).Exists(control => control.Is("directuihwnd")); }
+    public void Restore() { ShowWindowAsync(Handle, ShowRestored); }
+
+    // Send a message that does nothing. The task ends when the window has answered, or is gone.
+    public Task Ping() {
+        return Task.Run(() => {
+            IntPtr result;
+            SendMessageTimeoutW(Handle, NullMessage, IntPtr.Zero, null, 0, int.MaxValue, out result);
+        });
+    }
+
+    string ReadText() {
+        IntPtr length;
+        StringBuilder text = new StringBuilder(4096);
+        SendMessageTimeoutW(Handle, GetText, (IntPtr)text.Capacity, text, AbortIfHung, 1000, out length);
+        return text.ToString();
+    }
+
+    // A message box, a task dialog, or the dialog of PyInstaller, with only an icon, text and
+    // standard buttons. The kind of icon says nothing, since many errors have none.
+    public bool IsMessageBox() {
+        if (!Is("#32770") || (style & MinimizeBox) != 0) return false;
+        bool hasButton = false, isMessage = false;
+        foreach (AppWindow control in ListVisible(Handle)) {
+            int id = GetDlgCtrlID(control.Handle), kind = control.style & StaticKind;
+            bool isText = control.Is("edit") && (control.style & ReadOnly) != 0;
+            if (control.Is("button") && (control.style & ButtonKind) <= DefaultButton && id <= LastStandardButton) hasButton = true;
+            else if (control.Is("static") && kind != Bitmap) isMessage |= kind == Icon || id == MessageBoxText;
+            else if (control.Is("directuihwnd")) isMessage = true;
+            else if (control.Area > 0 && !isText && !control.Is("ctrlnotifysink", "syslink", "scrollbar")) return false;
+        }
+        return hasButton && isMessage;
+    }
+
+    public string ReadMessage() {
+        string message = ReadText() + ":";
+        foreach (AppWindow control in ListVisible(Handle))
+            if (control.Is("edit", "syslink") || control.Is("static") && (control.style & StaticKind) != Icon)
+                message += " " + control.ReadText();
+        return message;
+    }
+
+    // Return whether its program has the focus. It is not taken from another exhibit that fills
+    // the screen, unless this window does too.
+    public bool TakeFocus(bool onlyFromDesktop) {
+        AppWindow front = new AppWindow(GetForegroundWindow());
+        if (front.ProcessId == ProcessId) return true;
+        long screen = (long)GetSystemMetrics(0) * GetSystemMetrics(1);
+        bool isDesktop = front.Is("", "#32769", "progman", "workerw", "shell_traywnd");
+        bool isExhibit = front.Area >= screen && (front.style & Caption) != Caption;
+        if (!isDesktop && (onlyFromDesktop || isExhibit && Area < screen)) return false;
+        // Windows lets the source of the last input move the focus. This is an empty mouse event.
+        byte[] input = new byte[IntPtr.Size == 8 ? 40 : 28];
+        SendInput(1, input, input.Length);
+        return SetForegroundWindow(Handle);
+    }
+}
+
+public class AppConsole {
+    [DllImport("kernel32.dll")] static extern bool FreeConsole();
+    [DllImport("kernel32.dll")] static extern bool AttachConsole(int id);
+    [DllImport("kernel32.dll")] static extern int GetConsoleProcessList([Out] int[] ids, int count);
+    [DllImport("kernel32.dll")] static extern bool SetConsoleCtrlHandler(IntPtr handler, bool ignore);
+    [DllImport("kernel32.dll")] static extern bool GenerateConsoleCtrlEvent(int signal, int group);
+
+    // A program inherits whether it ignores Ctrl+C.
+    public static void AllowInterrupts() { SetConsoleCtrlHandler(IntPtr.Zero, false); }
+
+    // Press Ctrl+C once in each console of these processes. The caller loses its own console.
+    public static void Interrupt(int[] ids) {
+        List<int> reached = new List<int>();
+        foreach (int id in ids) {
+            FreeConsole();
+            if (reached.Contains(id) || !AttachConsole(id)) continue;
+            int[] attached = new int[1024];
+            GetConsoleProcessList(attached, attached.Length);
+            reached.AddRange(attached);
+            SetConsoleCtrlHandler(IntPtr.Zero, true);
+            GenerateConsoleCtrlEvent(0, 0);
+            Thread.Sleep(100);
+        }
+    }
+}
+
+public class AppLog {
+    const int MaxBytes = 2000000, LineEndMilliseconds = 1000;
+    static readonly object writing = new object();
+    static bool isInLine;
+
+    static FileStream Open(string path) {
+        return File.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+    }
+
+    // The app must run even without a log, so output that cannot be written is dropped.
+    static void Append(string path, byte[] data, int count) {
+        try {
             lock (writing)
-            {
-                try
-                {
-                    using (FileStream log = Open(path))
-                    {
-                        if (log.Length >= MaxBytes)
-                        {
-                            // Unlike a rename, this works while someone reads the log, and
-                            // both names exist at every moment.
-                            using (FileStream older = Open(path + ".1"))
-                            {
-                                older.SetLength(0);
-                                log.CopyTo(older);
-                            }
+                using (FileStream log = Open(path)) {
+                    if (log.Length >= MaxBytes)  // unlike a rename, a copy works while someone reads the log
+                        using (FileStream older = Open(path + ".1")) {
+                            older.SetLength(0);
+                            log.CopyTo(older);
                             log.SetLength(0);
                         }
-                        log.Seek(0, SeekOrigin.End);
-                        log.Write(data, 0, count);
-                        isInLine = data[count - 1] != 10;
-                        if (!isInLine) Monitor.PulseAll(writing);
-                    }
+                    log.Seek(0, SeekOrigin.End);
+                    log.Write(data, 0, count);
+                    isInLine = data[count - 1] != 10;
+                    if (!isInLine) Monitor.PulseAll(writing);
                 }
-                catch (IOException) { }
-                catch (UnauthorizedAccessException) { }
-            }
         }
+        catch (IOException) { }
+        catch (UnauthorizedAccessException) { }
+    }
 
-        // The rest of the app's own line may still be in the pipe.
-        public static void AppendLine(string path, string text)
-        {
-            lock (writing)
-            {
-                if (isInLine) Monitor.Wait(writing, LineEndMilliseconds);
-                byte[] line = Encoding.UTF8.GetBytes((isInLine ? "\r\n" : "") + text + "\r\n");
-                Append(path, line, line.Length);
-            }
-        }
-
-        public static Thread Follow(string path, Stream output)
-        {
-            Thread thread = new Thread(delegate()
-            {
-                byte[] buffer = new byte[65536];
-                int count;
-                using (output)
-                    while ((count = output.Read(buffer, 0, buffer.Length)) > 0)
-                        Append(path, buffer, count);
-            });
-            thread.IsBackground = true;
-            thread.Start();
-            return thread;
-        }
-
-        static FileStream Open(string path)
-        {
-            return File.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+    public static void AppendLine(string path, string text) {
+        lock (writing) {
+            if (isInLine) Monitor.Wait(writing, LineEndMilliseconds);  // the rest of the app's line may be in the pipe
+            byte[] line = Encoding.UTF8.GetBytes((isInLine ? "\r\n" : "") + text + "\r\n");
+            Append(path, line, line.Length);
         }
     }
+
+    public static Task Follow(string path, Stream output) {
+        return Task.Factory.StartNew(() => {
+            byte[] buffer = new byte[65536];
+            using (output)
+                for (int count; (count = output.Read(buffer, 0, buffer.Length)) > 0;) Append(path, buffer, count);
+        }, TaskCreationOptions.LongRunning);
+    }
+}
 }
 '@
 }
 
+# --- The launcher, which runs as the account
+
 function Write-Log([string]$Text) {
     $time = [DateTime]::Now.ToString('s').Replace('T', ' ')
-    [Preflight.AppLog]::AppendLine($LogFile, "$time preflight: $Text")
+    [Preflight.AppLog]::AppendLine($LogFile, "$time preflight: $(Format-Line $Text 4000)")
 }
 
 function Write-Status {
@@ -604,7 +566,8 @@ function Write-Status {
     catch { Write-Log "cannot write the status: $_" }
 }
 
-# The phases are waiting, running, windowless, message-box and error-box.
+# Without an app, the phase is waiting. With one, it is running, loading (a slow start), faulty,
+# unhealthy (a fault that has lasted), message-box or error-box.
 function Set-Phase([string]$Phase, [string]$Detail) {
     if ($Status.phase -ne $Phase -or $Status.detail -ne $Detail) {
         $Status.phase, $Status.detail = $Phase, $Detail
@@ -622,32 +585,110 @@ function Open-Lock {
     catch [IO.IOException] { $null }
 }
 
-function Get-AppProcess {
-    foreach ($id in [Preflight.AppJob]::GetProcessIds()) {
-        if ($id -ne $PID) {
-            Get-Process -Id $id -ErrorAction Ignore
-        }
+# --- Starting the command
+
+function Format-Argument([string]$Text) {
+    if ($Text -match '^[\w./:\\-]+\z') { return $Text }
+    '"' + ($Text -replace '(\\*)"', '$1$1\"' -replace '(\\+)\z', '$1$1') + '"'
+}
+
+function Test-Executable([string]$Path) {
+    $stream = [IO.File]::Open($Path, 'Open', 'Read', 'ReadWrite, Delete')
+    try { $stream.ReadByte() -eq 0x4D -and $stream.ReadByte() -eq 0x5A } finally { $stream.Dispose() }
+}
+
+function Format-Literal([string]$Text) {
+    "'" + ($Text -replace '[''\u2018-\u201B]', '$0$0') + "'"
+}
+
+# Return code that runs a script as -File does, but prints UTF-8.
+function Format-ScriptCall([string]$Path, [string[]]$Arguments) {
+    $words = foreach ($argument in $Arguments) {
+        if ($argument -match '^--?[a-z]\w*(:\$(true|false))?\z') { $argument }
+        elseif ($argument -match '^(-[a-z]\w*:)(.+)\z') { $Matches[1] + (Format-Literal $Matches[2]) }
+        else { Format-Literal $argument }
+    }
+    'try { [Console]::OutputEncoding = [Text.UTF8Encoding]::new($false) } catch { $Error.Clear() }; ' +
+        ". $(Format-Literal $Path) $words; " +
+        'if (-not $?) { Set-StrictMode -Off; if ($LASTEXITCODE) { exit $LASTEXITCODE } else { exit 1 } }'
+}
+
+# Return the program that runs a file, and all its arguments.
+function Resolve-Command([string]$Path, [string[]]$Arguments) {
+    $type = [IO.Path]::GetExtension($Path)
+    if ($type -eq '.ps1') {
+        $options = '-NoProfile', '-NonInteractive', '-ExecutionPolicy', 'Bypass', '-Command'
+        return @((Get-Process -Id $PID).Path) + $options + (Format-ScriptCall $Path $Arguments)
+    }
+    if ($type -in '', '.exe', '.cmd', '.bat' -or (Test-Executable $Path)) { return @($Path) + $Arguments }
+    $opener = [Preflight.AppStarter]::FindOpener($type)
+    if ($type -eq '.jar') {
+        $folder = if ($env:JAVA_HOME) { "$env:JAVA_HOME/bin" } else { $App }
+        $java = Find-Program @{ folder = $folder; command = 'java' }
+        if (-not $java -and $opener -match 'javaw?\.exe$') { $java = $opener }  # installed after the sign-in
+        if (-not $java) { throw 'a .jar file needs Java, which is not in the PATH' }
+        return @($java, '-jar', $Path) + $Arguments
+    }
+    if (-not $opener) { throw "no program opens $type files; install one, or make it the command and put the file into args" }
+    @($opener, $Path) + $Arguments
+}
+
+# The words are a command and its arguments.
+function New-StartInfo([string]$Folder, [string[]]$Words) {
+    $file = Find-Program @{ folder = $Folder; command = $Words[0] }
+    if (-not $file) { throw "$($Words[0]) was not found" }
+    $program, $arguments = Resolve-Command $file @($Words | Select-Object -Skip 1)
+    $line = @(foreach ($argument in $arguments) { Format-Argument $argument }) -join ' '
+    $start = [Diagnostics.ProcessStartInfo]::new($program, $line)
+    $start.WorkingDirectory = if ([IO.Directory]::Exists($Folder)) { [IO.Path]::GetFullPath($Folder) } else { $env:USERPROFILE }
+    $start.UseShellExecute = $false
+    $start.CreateNoWindow = $true  # hides only a console
+    $start.EnvironmentVariables['PYTHONUNBUFFERED'] = '1'  # or a crash loses the last lines
+    $start.EnvironmentVariables['PYTHONIOENCODING'] = 'utf-8'  # or printing to a pipe can fail
+    $start.EnvironmentVariables['NO_COLOR'] = '1'  # a program may take the log for a terminal
+    if ($variables = Read-Json 'environment.json') {
+        foreach ($variable in $variables.PSObject.Properties) { $start.EnvironmentVariables[$variable.Name] = $variable.Value }
+    }
+    $start
+}
+
+function Start-Command([hashtable]$Run, [psobject]$Settings) {
+    $start = New-StartInfo $Settings.folder @($Settings.command; foreach ($word in $Settings.args) { "$word" })
+    $variables = foreach ($key in $start.EnvironmentVariables.get_Keys()) { "$key=$($start.EnvironmentVariables[$key])" }
+    $line = "`"$($start.FileName)`" $($start.Arguments)".TrimEnd()
+    # A shell gets plain pipes, since a table that it handed on could override the redirections in its script.
+    $unbuffered = $start.FileName -like '*.exe' -and [IO.Path]::GetFileNameWithoutExtension($start.FileName) -notin $Shells
+    $pipes = foreach ($stream in 1, 2) {
+        [IO.Pipes.AnonymousPipeServerStream]::new([IO.Pipes.PipeDirection]::In, [IO.HandleInheritability]::Inheritable)
+    }
+    $output, $errors = foreach ($pipe in $pipes) { $pipe.ClientSafePipeHandle.DangerousGetHandle() }
+    $Run.readers = foreach ($pipe in $pipes) { [Preflight.AppLog]::Follow($LogFile, $pipe) }
+    try { $Run.command = [Preflight.AppStarter]::Start($line, $start.WorkingDirectory, [string[]]$variables, $output, $errors, $unbuffered) }
+    finally { foreach ($pipe in $pipes) { $pipe.DisposeLocalCopyOfClientHandle() } }
+    $Run.processes[$Run.command.Id] = $Run.command
+}
+
+# --- Closing the app
+
+function Get-JobProcess {
+    [Preflight.AppJob]::GetProcessIds() | Where-Object { $_ -ne $PID } | ForEach-Object { Get-Process -Id $_ -ErrorAction Ignore }
+}
+
+function Find-AppProcess([string]$Except) {
+    foreach ($look in 1, 2) {  # one look can miss a process that is just handing over to its child
+        if ($found = Get-JobProcess | Where-Object { $_.Name -notmatch $Bystanders -and $_.Name -ne $Except }) { return $found }
     }
 }
 
-function Find-AppProcess {
-    # Look twice, since one look can miss a process that is just handing over to its child.
-    foreach ($look in 1, 2) {
-        if ($processes = Get-AppProcess | Where-Object { $_.Name -notmatch $Bystanders }) {
-            return $processes
-        }
-    }
-}
-
-# After Ctrl+C, a batch file waits for an answer, so it does not count.
-function Find-AppProgram {
-    Find-AppProcess | Where-Object { $_.Name -ne 'cmd' }
-}
-
-function Wait-Closed([scriptblock]$Remaining) {
+function Wait-Closed([int]$Seconds, [scriptblock]$Remaining) {
     $waited = [Diagnostics.Stopwatch]::StartNew()
-    while ((& $Remaining) -and $waited.Elapsed.TotalSeconds -lt $CloseSeconds) {
-        Start-Sleep -Milliseconds 100
+    while ((& $Remaining) -and $waited.Elapsed.TotalSeconds -lt $Seconds) { Start-Sleep -Milliseconds 100 }
+}
+
+# Return the IDs of the processes that were asked. Any process may end by itself meanwhile.
+function Close-Window([object[]]$Processes) {
+    foreach ($process in $Processes) {
+        try { if ($process.CloseMainWindow()) { $process.Id } } catch { continue }
     }
 }
 
@@ -661,181 +702,85 @@ function Send-Interrupt([int[]]$Ids) {
     catch { Write-Log "cannot send Ctrl+C: $_" }
 }
 
-# Ask the windows to close, then press Ctrl+C, and kill what is left. Any process may end by itself meanwhile.
+# Ask the windows to close, then press Ctrl+C, and kill what is left. Return whether that was a program.
 function Stop-AppProcess {
-    $asked = foreach ($process in Get-AppProcess) {
-        try { if ($process.CloseMainWindow()) { $process.Id } } catch { continue }
+    [Preflight.AppJob]::KillProbes()
+    $timeout = Get-StopTimeout
+    if ($asked = Close-Window @(Get-JobProcess)) {
+        Wait-Closed ([Math]::Min($timeout, $CloseSeconds)) { Find-AppProcess }
+        Wait-Closed ($timeout - $CloseSeconds) { Find-AppProcess | Where-Object { $_.Id -in $asked } }
     }
-    if ($asked) {
-        Wait-Closed { Find-AppProcess }
+    # After Ctrl+C, a batch file waits for an answer, so it does not count.
+    if ($others = Find-AppProcess 'cmd' | Where-Object { $_.Id -notin $asked }) {
+        Send-Interrupt @(Find-AppProcess | ForEach-Object { $_.Id })
+        $null = Close-Window @(Find-AppProcess | Where-Object { $_.Id -notin $asked })  # a playlist has moved on
+        Wait-Closed ([Math]::Max($timeout, $CloseSeconds)) { Find-AppProcess 'cmd' }
     }
-    if ($others = Find-AppProgram | Where-Object { $_.Id -notin $asked }) {
-        Send-Interrupt $others.Id
-        Wait-Closed { Find-AppProgram }
-    }
-    while ($left = Get-AppProcess) {
+    $names = Find-AppProcess 'cmd' | ForEach-Object { $_.Name } | Sort-Object -Unique
+    if ($names) { Write-Log "$($names -join ', ') did not close within $timeout s, and was killed" }
+    while ($left = Get-JobProcess) {
         foreach ($process in $left) {
             try { $process.Kill() } catch { continue }
         }
         Start-Sleep -Milliseconds 100
     }
+    [bool]$names
 }
 
-function Format-Argument([string]$Text) {
-    if ($Text -match '^[\w./:\\-]+\z') {
-        return $Text
+# --- Probes, and servers to wait for
+
+# The target is a port, HOST:PORT, a URL, or a list that holds a command.
+function New-Check([object]$Target, [int]$Interval, [string]$Folder) {
+    if ("$Target") { @{ target = $Target; interval = $Interval; folder = $Folder; due = 0; failure = 'no answer' } }
+}
+
+# Collect the result of the last try, or begin the next when it is due. This never waits.
+function Update-Check([hashtable]$Check) {
+    $now = Get-Clock
+    if ($Check.attempt -and ($Check.attempt.IsCompleted -or $now -gt $Check.deadline)) {
+        $Check.failure = if ($Check.attempt.IsCompleted) { $Check.attempt.Result } else { 'no answer' }
+        $Check.hasPassed = $Check.hasPassed -or -not $Check.failure
+        $Check.attempt = $null
     }
-    '"' + ($Text -replace '(\\*)"', '$1$1\"' -replace '(\\+)\z', '$1$1') + '"'
-}
-
-function Test-Executable([string]$Path) {
-    $stream = [IO.File]::Open($Path, 'Open', 'Read', 'ReadWrite, Delete')
-    try { $stream.ReadByte() -eq 0x4D -and $stream.ReadByte() -eq 0x5A } finally { $stream.Dispose() }
-}
-
-function Format-Literal([string]$Text) {
-    "'" + ($Text -replace '[''\u2018-\u201B]', '$0$0') + "'"
-}
-
-# Return code that runs a script as -File does, but prints UTF-8. Like a batch file, it fails if the
-# program on its last line is missing.
-function Format-ScriptCall([string]$Path, [string[]]$Arguments) {
-    $words = foreach ($argument in $Arguments) {
-        if ($argument -match '^--?[a-z]\w*(:\$(true|false))?\z') { $argument }
-        elseif ($argument -match '^(-[a-z]\w*:)(.+)\z') { $Matches[1] + (Format-Literal $Matches[2]) }
-        else { Format-Literal $argument }
-    }
-    $lastLine = [IO.File]::ReadAllText($Path).TrimEnd().Split("`n").Count
-    @(
-        'try { [Console]::OutputEncoding = [Text.UTF8Encoding]::new($false) } catch { $Error.Clear() }'
-        ". $(Format-Literal $Path) $words"
-        'if (-not $?) { Set-StrictMode -Off; if ($LASTEXITCODE) { exit $LASTEXITCODE } else { exit 1 } }'
-        'Set-StrictMode -Off'
-        '$isMissing = $Error[0].FullyQualifiedErrorId -eq ''CommandNotFoundException'''
-        'exit [int]($isMissing -and $Error[0].InvocationInfo.ScriptLineNumber -eq {0})' -f $lastLine
-    ) -join '; '
-}
-
-# Return the program that runs a file, and its first arguments.
-function Resolve-Command([string]$Path) {
-    $type = [IO.Path]::GetExtension($Path)
-    if ($type -in '', '.exe', '.cmd', '.bat' -or (Test-Executable $Path)) {
-        return $Path
-    }
-    $program = [Preflight.FileType]::FindProgram($type)
-    if ($type -eq '.jar') {
-        $folder = if ($env:JAVA_HOME) { "$env:JAVA_HOME/bin" } else { $App }
-        if ($java = Find-Program @{ folder = $folder; command = 'java' }) {
-            return $java, '-jar', $Path
+    elseif (-not $Check.attempt -and $now -ge $Check.due) {
+        $Check.due, $Check.deadline = ($now + $Check.interval), ($now + $TrySeconds)
+        $address = "$($Check.target)" -replace '^(?=\d+$)', 'localhost:' -replace '^(?!https?://)', 'tcp://'
+        try {
+            if ($Check.target -is [array]) { $Check.attempt = [Preflight.AppProbe]::Run((New-StartInfo $Check.folder $Check.target), $TrySeconds) }
+            else { $Check.attempt = [Preflight.AppProbe]::Ask($address, $TrySeconds) }
         }
-        # A Java that was installed after the sign-in is not in our PATH.
-        if ($program -match 'javaw?\.exe$') {
-            return $program, '-jar', $Path
+        catch { $Check.failure = $_.Exception.GetBaseException().Message }
+    }
+}
+
+# Wait until a server answers, the deadline has passed or the app is not to start. Return whether it answers.
+function Wait-Server([string]$Target, [long]$Deadline) {
+    $check = New-Check $Target 1
+    $shown = $Target -replace '//[^/]*@', '//'  # without a password
+    $quietUntil = (Get-Clock) + $TrySeconds
+    while ($check -and -not $check.hasPassed) {
+        if ((Get-Clock) -gt $Deadline -or (Test-NewRequest) -or (Get-Obstacle)) { return $false }
+        if ($check.due -and (-not $check.attempt -or (Get-Clock) -ge $quietUntil)) {
+            if (-not $Status.detail) { Write-Log "waiting for $shown" }
+            Set-Phase 'waiting' "waits for $shown ($($check.failure))"
         }
-        throw 'a .jar file needs Java, which is not in the PATH'
+        Start-Sleep -Milliseconds 100
+        Update-Check $check
+        Update-Token
     }
-    if (-not $program) {
-        throw "no program opens $type files; install one, or make it the command and put the file into args"
-    }
-    $program, $Path
+    $true
 }
 
-function New-StartInfo([psobject]$Settings) {
-    $file = Find-Program $Settings
-    if (-not $file) {
-        throw "$($Settings.command) was not found"
-    }
-    $program, $arguments = @(if ($file -like '*.ps1') {
-        (Get-Process -Id $PID).Path, '-NoProfile', '-NonInteractive', '-ExecutionPolicy', 'Bypass', '-Command'
-        Format-ScriptCall $file $Settings.args
-    }
-    else {
-        Resolve-Command $file
-        foreach ($argument in $Settings.args) { "$argument" }
-    })
-    $line = @(foreach ($argument in $arguments) { Format-Argument $argument }) -join ' '
-    $start = [Diagnostics.ProcessStartInfo]::new($program, $line)
-    $folder = if ([IO.Directory]::Exists($Settings.folder)) { $Settings.folder } else { $env:USERPROFILE }
-    $start.WorkingDirectory = [IO.Path]::GetFullPath($folder)
-    $start.UseShellExecute = $false
-    $start.CreateNoWindow = $true  # hides only a console
-    $start.RedirectStandardOutput = $true
-    $start.RedirectStandardError = $true
-    $start.EnvironmentVariables['PYTHONUNBUFFERED'] = '1'  # or a crash loses the last lines
-    $start.EnvironmentVariables['PYTHONIOENCODING'] = 'utf-8'  # or printing to a pipe can fail
-    $start.EnvironmentVariables['NO_COLOR'] = '1'  # a program may take the log for a terminal
-    if ($variables = Read-Json 'environment.json') {
-        foreach ($variable in $variables.PSObject.Properties) {
-            $start.EnvironmentVariables[$variable.Name] = $variable.Value
-        }
-    }
-    $start
-}
-
-function Start-Unbuffered([Diagnostics.ProcessStartInfo]$Start) {
-    $variables = foreach ($key in $Start.EnvironmentVariables.get_Keys()) { "$key=$($Start.EnvironmentVariables[$key])" }
-    $line = "`"$($Start.FileName)`" $($Start.Arguments)".TrimEnd()
-    $pipes = foreach ($stream in 1, 2) {
-        [IO.Pipes.AnonymousPipeServerStream]::new([IO.Pipes.PipeDirection]::In, [IO.HandleInheritability]::Inheritable)
-    }
-    try {
-        $output, $errors = foreach ($pipe in $pipes) { $pipe.ClientSafePipeHandle.DangerousGetHandle() }
-        [Preflight.UnbufferedProgram]::Start($line, $Start.WorkingDirectory, [string[]]$variables, $output, $errors)
-        $pipes
-    }
-    finally {
-        foreach ($pipe in $pipes) { $pipe.DisposeLocalCopyOfClientHandle() }
-    }
-}
-
-# Return the new process and its two output streams. A shell gets plain pipes, since a table that it
-# handed on could override the redirections in its script.
-function Start-Command([psobject]$Settings) {
-    $start = New-StartInfo $Settings
-    if ($start.FileName -like '*.exe' -and [IO.Path]::GetFileNameWithoutExtension($start.FileName) -notin $Shells) {
-        try { return Start-Unbuffered $start }
-        catch { Write-Log "trying again with buffered output: $($_.Exception.GetBaseException().Message)" }
-    }
-    $process = [Diagnostics.Process]::Start($start)
-    [Preflight.AppProcess]::new($process.Id), $process.StandardOutput.BaseStream, $process.StandardError.BaseStream
-}
-
-function Test-Server([Uri]$Page) {
-    $families = @('InterNetwork'; if ([Net.Sockets.Socket]::OSSupportsIPv6) { 'InterNetworkV6' })
-    if ($Page.HostNameType -ne 'Dns') {
-        $families = @([Net.IPAddress]::Parse($Page.DnsSafeHost).AddressFamily)
-    }
-    foreach ($family in $families) {
-        $client = [Net.Sockets.TcpClient]::new([Net.Sockets.AddressFamily]$family)
-        $attempt = $client.ConnectAsync($Page.DnsSafeHost, $Page.Port)
-        $null = [Threading.Tasks.Task]::WaitAny([Threading.Tasks.Task[]]@($attempt), 2000)
-        $isUp = $attempt.Status -eq 'RanToCompletion'
-        $client.Close()
-        if ($isUp) {
-            return $true
-        }
-    }
-    $false
-}
-
-# Wait for the server of a browser's page, and return the page if that is in vain. The browser then
-# starts anyway, since it may have a proxy or a copy of the page.
-function Wait-Server([string]$Url) {
+# Return HOST:PORT of a browser's page, if it has a server.
+function Get-PageServer([string]$Url) {
     $page = $null
     $Url = $Url -replace '^(?=localhost|127\.)', 'http://'
-    if ($Url -notmatch '^https?://' -or -not [Uri]::TryCreate($Url, [UriKind]::Absolute, [ref]$page) -or (Test-Server $page)) {
-        return
-    }
-    Write-Log "waiting for $($page.Authority)"
-    $deadline = (Get-Clock) + $ServerSeconds
-    while (-not (Test-NewRequest) -and -not (Test-Server $page)) {
-        if ((Get-Clock) -ge $deadline) {
-            Write-Log "$($page.Authority) does not answer: starting the browser without it"
-            return $page
-        }
-        Start-Sleep -Seconds 1
-    }
+    if ($Url -match '^https?://' -and [Uri]::TryCreate($Url, [UriKind]::Absolute, [ref]$page)) { "$($page.Host):$($page.Port)" }
 }
+
+# --- Watching one run of the app
+#
+# $Run has its command, its living processes by ID, and a record of each open window by handle.
 
 function Format-ExitCode([int]$Code) {
     $hex = $Code.ToString('X8')
@@ -844,347 +789,309 @@ function Format-ExitCode([int]$Code) {
     else { "exit code $Code" }
 }
 
-# A task dialog, such as Electron's, draws its text itself.
-function Read-TaskDialog([IntPtr]$Handle) {
+function Test-Script([object]$Process) {
+    $Process.Name -in $Shells
+}
+
+# Rule 3: return whether the launcher answers for this process, and not the command.
+function Test-Supervised([hashtable]$Run, [object]$Process) {
+    $Process -eq $Run.command -or (Test-Script $Run.command) -or $Run.hasCommandEnded
+}
+
+# A script may kill a program on purpose, such as its splash screen. taskkill leaves the code 1, and Stop-Process -1.
+function Test-KilledByScript([hashtable]$Run, [object]$Process) {
+    if ($Process.ExitCode -eq 1) { return $Run.taskkillSeen -ge (Get-Clock) - 2 }
+    $Process.ExitCode -eq -1 -and $Process.ParentId -eq $Run.command.Id -and $Run.command.Name -in 'powershell', 'pwsh'
+}
+
+# Wait a moment, and note which processes have come and gone. Rule 1: return the exit code if the app has ended.
+function Update-Process([hashtable]$Run) {
+    $ended = @($Run.processes.Values | Where-Object { $_.HasEnded() } | Sort-Object -Property Created -Descending)
+    foreach ($process in [Preflight.AppProcess]::Collect([int[]](@($Run.processes.Keys) + $PID))) {
+        $Run.processes[$process.Id] = $process
+        $process.IsBystander = $process.IsBystander -or $process.Name -match $Bystanders
+        if (-not $process.IsBystander -and $process.ParentId -eq $Run.command.Id -and (Test-Script $Run.command)) {
+            $Run.lastStep = $process
+        }
+    }
+    if ($Run.processes.Values | Where-Object { $_.Name -eq 'taskkill' }) { $Run.taskkillSeen = Get-Clock }
+    foreach ($process in $ended) {
+        $Run.processes.Remove($process.Id)
+        $process.Close()
+        if ($process.IsBystander -or -not (Test-Supervised $Run $process)) { continue }
+        $isCommand = $process -eq $Run.command
+        if ($isCommand -or $process.HadWindow) { Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)" }
+        if ($process.ExitCode -and ($isCommand -or ($process.HadWindow -and -not (Test-KilledByScript $Run $process)))) {
+            return $process.ExitCode
+        }
+        # A script need not pass on the exit code of its last program. Those of tools like robocopy mean little.
+        if ($process -eq $Run.lastStep -and -not $process.IsSystemTool -and -not $Run.hasCommandEnded) { $Run.endedStep = $process }
+        $Run.hasCommandEnded = $Run.hasCommandEnded -or $isCommand
+        $Run.lastCode = if ($isCommand) { Get-StepCode $Run } else { $process.ExitCode }
+    }
+    $Run.programs = @($Run.processes.Values | Where-Object { -not $_.IsBystander })
+    if (-not $Run.programs) { $Run.lastCode }
+}
+
+# Return the exit code of a script's last program, or 0 if the script has moved on since.
+function Get-StepCode([hashtable]$Run) {
+    if ($Run.endedStep -and $Run.endedStep -eq $Run.lastStep) { $Run.endedStep.ExitCode } else { 0 }
+}
+
+# Return the text of a message box. A task dialog, such as Electron's, draws it itself.
+function Read-MessageBox([object]$Window) {
+    $Window.ReadMessage()
+    if (-not $Window.IsTaskDialog()) { return }
     try {
         Add-Type -AssemblyName 'UIAutomationClient', 'UIAutomationTypes'
-        $dialog = ('Windows.Automation.AutomationElement' -as [type])::FromHandle($Handle)
+        $dialog = ('Windows.Automation.AutomationElement' -as [type])::FromHandle($Window.Handle)
         foreach ($part in $dialog.FindAll('Descendants', ('Windows.Automation.Condition' -as [type])::TrueCondition)) {
-            if ($part.Current.ControlType.ProgrammaticName -eq 'ControlType.Text') {
-                $part.Current.Name
-            }
+            if ($part.Current.ControlType.ProgrammaticName -eq 'ControlType.Text') { $part.Current.Name }
         }
     }
-    catch {
-        Write-Log "cannot read the error box: $_"
-    }
+    catch { Write-Log "cannot read the error box: $_" }
 }
 
-# Return an error box that nobody has answered, or whose program has no other kind of window.
-function Find-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
-    $working = @(foreach ($window in $Windows) {
-        if ($window.IsGraphical -and -not $window.IsErrorBox()) {
-            $window.ProcessId
-        }
-    })
-    foreach ($window in $Windows) {
-        $box = $Boxes[$window.Handle]
-        if ($box -and ((Get-Clock) -ge $box.deadline -or $window.ProcessId -notin $working)) {
-            return $box
-        }
-    }
-}
-
-# Log each new error box, even one over a window that works. Keep the open ones in a map by handle.
-function Update-ErrorBox([hashtable]$Boxes, [object[]]$Windows) {
-    foreach ($handle in @($Boxes.Keys)) {
-        if (-not ($Windows | Where-Object { $_.Handle -eq $handle -and $_.IsErrorBox() })) {
-            $Boxes.Remove($handle)
-        }
-    }
-    foreach ($window in $Windows) {
-        if (-not $Boxes.ContainsKey($window.Handle) -and $window.IsErrorBox()) {
-            $text = $window.ReadMessage()
-            if ($window.IsTaskDialog()) {
-                $text += " $(Read-TaskDialog $window.Handle)"
-            }
-            Write-Log "it shows a message box: $text"
-            $text = ($text -replace '[\s\p{Cc}]+', ' ').Trim(': '.ToCharArray()) -replace '^(.{300}).+', '$1...'
-            $Boxes[$window.Handle] = @{ text = $text; deadline = (Get-Clock) + $AnswerSeconds }
-        }
-    }
-}
-
-# Bring the largest window to the front while it is new. Once that has worked, it only takes the focus
-# back from the desktop, so that two apps do not fight for it.
-function Update-Focus([hashtable]$Focus, [object[]]$Windows) {
-    $largest = $null
-    foreach ($window in $Windows) {
-        if ($window.Area -gt [long]$largest.Area -and $window.IsGraphical) {
-            $largest = $window
-        }
-    }
-    if (-not $largest) {
-        return
-    }
-    if (-not $Focus.ContainsKey($largest.Handle)) {
-        $Focus[$largest.Handle] = @{ deadline = (Get-Clock) + $FocusSeconds; isDone = $false }
-    }
-    $attempt = $Focus[$largest.Handle]
-    if ((Get-Clock) -lt $attempt.deadline -and -not (Test-File 'log/paused') -and $largest.TakeFocus($attempt.isDone)) {
-        $attempt.isDone = $true
-    }
-}
-
-# Wait a moment, and add the job's new processes to a map by ID. A bad build may end within
-# milliseconds, so look often at first.
-function Add-NewProcess([hashtable]$Living) {
-    $looks = if ((Get-Clock) - $Status.started -lt $StableSeconds) { 25 } else { 1 }
-    foreach ($process in [Preflight.AppProcess]::Collect([int[]](@($Living.Keys) + $PID), $looks, 250)) {
-        if ($process.Name -match $Bystanders) {
-            $process.Close()
-            continue
-        }
-        $Living[$process.Id] = $process
-        if ($parent = $Living[$process.ParentId]) {
-            $parent.Adopt($process)
-        }
-    }
-}
-
-# Remove the processes that have ended from the map, and return them in that order.
-function Remove-EndedProcess([hashtable]$Living) {
-    foreach ($process in @($Living.Values | Where-Object { $_.HasEnded() } | Sort-Object -Property Ended)) {
-        # Its script may have killed it on purpose, unless that is a batch file which was waiting for it.
-        $wasAwaited = $process.Parent.Name -eq 'cmd' -and -not $process.IsInBackground
-        $process.HasFailed = $process.ExitCode -and ($wasAwaited -or $process.ExitCode -notin $KillCodes)
-        $Living.Remove($process.Id)
-        $process.Close()
-        $process
-    }
-}
-
-# Note the largest window of each process, and return those that show their first.
-function Update-WindowArea([hashtable]$Living, [object[]]$Windows) {
-    $now = [DateTime]::UtcNow.ToFileTimeUtc()
-    foreach ($window in $Windows) {
-        $owner = $Living[$window.ProcessId]
-        if ($window.IsGraphical -and $window.Area -gt $owner.Area) {
-            if (-not $owner.Area) {
-                $owner.Shown = $now
-                $owner
-            }
-            $owner.Area = $window.Area
-        }
-    }
-}
-
-# Return whether a process has made way for a newer one, as a stub or a splash screen does: for a
-# later window, or soon after it started a server.
-function Test-Handover([object]$Ended, [hashtable]$Living) {
-    foreach ($other in $Living.Values) {
-        $overlap = [TimeSpan]::FromTicks($Ended.Ended - $other.Created)
-        $isSuccessor = $other.Area -or $overlap.TotalSeconds -lt $HandoverSeconds
-        if ($other.Created -ge $Ended.Created -and $other.Shown -ge $Ended.Shown -and $isSuccessor) {
-            return $true
-        }
-    }
-    $false
-}
-
-# Return whether a process that has ended was the exhibit, judging by those that live on.
-function Test-Exhibit([object]$Ended, [hashtable]$Living, [object]$Command) {
-    $isClean = $Ended.ExitCode -eq 0
-    $isEarly = (Get-Clock) - $Status.started -lt $StableSeconds
-    if (-not $Ended.Area -and ($Ended -ne $Command -or $Ended.Name -in $Shells)) {
-        return $false  # a helper, or a script
-    }
-    if ($isClean -and $isEarly -and (Test-Handover $Ended $Living)) {
-        return $false
-    }
-    if ($Living[$Ended.ParentId].Area -or $Living[$Command.Id].Area) {
-        return $false  # the exhibit opened it, as a menu opens a game
-    }
-    if ($isClean -and $Living[$Command.Id] -and $Command.Name -notin $Shells) {
-        return $false  # a server opened it
-    }
-    foreach ($other in $Living.Values) {
-        $isNext = $other.Area -and $other.Created -gt $Ended.Created
-        if ($isNext -and $other.Area -ge $Ended.Area -and -not $Ended.HasFailed) {
-            return $false  # the script has replaced it
-        }
-        if ($isClean -and $other.Area -gt $Ended.Area) {
-            return $false  # a helper that was closed
-        }
-    }
-    $true
-}
-
-# A script need not pass on the exit code of its last program. Those of tools like robocopy mean little.
-function Test-LastStepFailed([object]$Command) {
-    $Command.Name -in $Shells -and $Command.LastChild.ExitCode -and -not $Command.LastChild.IsSystemTool
-}
-
-# Return whether a script has left nothing but a "pause", or only helpers after its last program.
-# If that failed, a window of half the screen is no helper. If it served for a while and ended with 0,
-# no window is, and nothing that it may have started.
-function Test-OnlyHelpers([hashtable]$Run) {
-    $command, $last = $Run.command, $Run.command.LastChild
-    $programs = @($Run.living.Values | Where-Object { $_.Name -ne 'cmd' })
-    $isAtEnd = if ($command.Ended) { $last.Ended -le $command.Ended } else { $command.Name -eq 'cmd' }
-    if ($isAtEnd -and (Test-LastStepFailed $command)) {
-        $programs = @($programs | Where-Object { 2 * $_.Area -ge [Preflight.AppWindow]::ScreenArea() })
-    }
-    elseif ($isAtEnd -and $command.Name -in $Shells -and $last -and -not $last.IsSystemTool -and $last.EndedAfter($HealthySeconds)) {
-        $programs = @($programs | Where-Object { $_.Area -or $_.Parent -eq $last })
-    }
-    -not $programs.Count
-}
-
-# Notice that a script has started its failed program again, with no window left. The uptime begins
-# anew. A short run is no crash, since the script may be polling for a device or a server.
-function Update-ScriptRestart([hashtable]$Run) {
-    $old, $new = $Run.program, $Run.command.LastProgram
-    $Run.program = $new
-    $isRepeated = $Run.command.Name -in $Shells -and $old -and $old -ne $new -and $old.Name -eq $new.Name
-    $hasFailed = $old.ExitCode -and -not $old.IsInBackground -and ($old.HasFailed -or $old.ExitCode -ne $StopProcessCode)
-    if (-not $isRepeated -or -not $hasFailed -or ($Run.living.Values | Where-Object { $_.Area })) {
-        return
-    }
-    $cause = Format-ExitCode $old.ExitCode
-    Write-Log "the script runs $($old.Name) again after $cause"
-    $Status.started = Get-Clock
-    if ($old.EndedAfter($HealthySeconds) -and -not (Get-Obstacle)) { Add-Crash $cause (Get-FirstStart) }
-    else { Write-Status }
-}
-
-# Take note of the processes that have ended. Return the exit code and the time once the exhibit is
-# gone for good: unless it has failed, a script has some time to open its next window.
-function Find-End([hashtable]$Run) {
+function Update-Window([hashtable]$Run) {
     $now = Get-Clock
-    foreach ($process in @(Remove-EndedProcess $Run.living)) {
-        $isCommand = $process -eq $Run.command
-        if ($isCommand -or $process.Area -or -not $Run.living.Count) {
-            Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)".TrimStart()
+    $visible = [Preflight.AppWindow]::Of([int[]]@($Run.programs.Id))
+    foreach ($window in $visible) {
+        $owner = $Run.processes[$window.ProcessId]
+        if (-not $owner.HadWindow) { Write-Log "$($owner.Name) has a window" }
+        $owner.HadWindow = $true
+        if (-not $Run.windows[$window.Handle]) {
+            $Run.windows[$window.Handle] = @{ owner = $owner; opened = $now; ping = $window.Ping(); asked = $now; area = 0 }
         }
-        $Run.lastEnd = @{ code = $process.ExitCode; time = $now }
-        $isExhibit = Test-Exhibit $process $Run.living $Run.command
-        if (($isCommand -and $process.ExitCode) -or ($isExhibit -and $process.HasFailed)) {
-            return $Run.lastEnd
-        }
-        if ($isExhibit -and -not $Run.exhibitEnd.code) {
-            $Run.exhibitEnd = $Run.lastEnd
+        $record = $Run.windows[$window.Handle]
+        $record.window = $window
+        if (-not $window.IsMinimized) { $record.area = $window.Area }
+        if (-not $window.IsMessageBox()) { $record.box = $null }
+        elseif (-not $record.box) {
+            $text = (Read-MessageBox $window) -join ' '
+            Write-Log "it shows a message box: $text"
+            $record.box = @{ text = (Format-Line $text 303).Trim(': '.ToCharArray()); deadline = $now + $AnswerSeconds }
         }
     }
-    $Run.isDown = $Run.exhibitEnd -or (Test-OnlyHelpers $Run)
-    $end = if ($Run.exhibitEnd) { $Run.exhibitEnd } else { $Run.lastEnd }
-    if (-not $end.code -and -not $Run.exhibitEnd -and (Test-LastStepFailed $Run.command)) {
-        $end = @{ code = $Run.command.LastChild.ExitCode; time = $end.time }
-    }
-    if ((-not $Run.living.Count -and -not (Find-AppProcess)) -or ($Run.exhibitEnd -and (Test-File 'log/paused'))) {
-        return $end
-    }
-    if ($Run.isDown -and $now - $end.time -ge $WindowSeconds) {
-        Write-Log 'only a script or helpers are left'
-        return $end
+    foreach ($record in @($Run.windows.Values)) {
+        if ($record.ping.IsCompleted) {
+            if (-not $record.firstAnswer) { $record.firstAnswer = $now }
+            $record.ping, $record.asked = $record.window.Ping(), $now
+        }
+        $record.isHung = $now - $record.asked -gt 2
+        # Windows hides a hung window behind a "ghost" of another process, so that one is still open.
+        if ($record.window -notin $visible -and -not $record.isHung) { $Run.windows.Remove($record.window.Handle) }
+        elseif (Test-Supervised $Run $record.owner) {
+            $Run.hasLeftWindow = $Run.hasCommandEnded  # otherwise the command's exit with 0 is the app's
+            $Run.needsWindow = $true
+            $Run.isPastSplash = $Run.isPastSplash -or $now - $record.opened -ge $SplashSeconds
+        }
     }
 }
 
-# Return the exhibit's end, or nothing if it is to be closed.
-function Watch-App([object]$Command, [hashtable]$Living, [Uri]$MissingPage) {
-    $run = @{ command = $Command; living = $Living; lastEnd = @{ code = 0; time = Get-Clock } }
-    $focus = @{}
-    $boxes = @{}
-    $probeDue = 0
+# Publish the programs that a script runs beside a window. The deploy warns if one of them is a server.
+function Update-Background([hashtable]$Run) {
+    if (-not $Run.windows.Count -or -not (Test-Script $Run.command)) { return }
+    $others = $Run.programs | Where-Object { -not ($_.HadWindow -or $_.IsSystemTool -or $Run.processes[$_.ParentId].HadWindow) }
+    $ids = ($others | ForEach-Object { $_.Id } | Sort-Object) -join ' '
+    if ($ids -ne $Status.background) {
+        $Status.background = $ids
+        Write-Status
+    }
+}
+
+# Keep the largest window on the screen, and bring it to the front while it is new. Once that has worked,
+# it only takes the focus back from the desktop, so that two apps do not fight for it.
+function Update-Focus([hashtable]$Run) {
+    $main = $Run.windows.Values | Sort-Object -Property { $_.area }, { $_.opened } | Select-Object -Last 1
+    if (-not $main.area -or $main.isHung) { return }
+    if ($main.window.IsMinimized) {
+        $main.focusUntil = $null
+        # A menu may step aside for the program that it has started.
+        $children = @($Run.windows.Values | Where-Object { $_.owner.ParentId -eq $main.owner.Id -and -not $_.window.IsMinimized })
+        if (-not $children) { $main.window.Restore() }
+        return
+    }
+    if (-not $main.focusUntil) { $main.focusUntil, $main.hadFocus = ((Get-Clock) + $FocusSeconds), $false }
+    if ((Get-Clock) -lt $main.focusUntil -and $main.window.TakeFocus($main.hadFocus)) { $main.hadFocus = $true }
+}
+
+# Rule 2: return the app's faults by kind. A fault has the seconds until the restart, and the "end" that it then counts as.
+# During a slow start, one that "waits" causes no restart, and one that "isLoading" is not unhealthy either.
+function Find-Fault([hashtable]$Run) {
+    $faults, $windows = @{}, @($Run.windows.Values)
+    $isScriptDone = $Run.hasCommandEnded -or $Run.command.Name -eq 'cmd'  # a batch file that runs nothing is at a "pause"
+    $stepCode = Get-StepCode $Run
+    if (-not $windows -and $isScriptDone -and ($stepCode -or -not ($Run.programs | Where-Object { $_.Name -ne 'cmd' }))) {
+        $faults.script = @{ text = 'has only its script or helpers left'; seconds = $WindowSeconds; end = @{ code = $stepCode } }
+    }
+    elseif (-not $windows -and $Run.needsWindow) {
+        $end = if ($Run.hasCommandEnded -and -not $Run.hasLeftWindow) { @{ code = 0 } } else { @{ cause = 'its window closed' } }
+        $faults.window = @{ text = 'has no window'; seconds = $WindowSeconds; end = $end }
+        $faults.window.waits = $faults.window.isLoading = -not $Run.isPastSplash
+    }
+    # A window that has never answered, beside one that does, may just show a picture. A PyInstaller build runs as its own child.
+    $hasAnswer = [bool]($windows | Where-Object { -not $_.isHung })
+    $hung = @($windows | Where-Object { $_.isHung -and ($_.firstAnswer -or -not $hasAnswer) } |
+        Where-Object { (Test-Supervised $Run $_.owner) -or $_.owner.Name -eq $Run.command.Name })
+    if ($hung) {
+        $faults.hang = @{ text = 'has a window that does not answer'; seconds = $HangSeconds; end = @{ cause = 'its window hung' } }
+        $faults.hang.waits = $true
+        $faults.hang.isLoading = -not ($hung | Where-Object { $_.firstAnswer -and $_.asked - $_.firstAnswer -ge $SplashSeconds })
+    }
+    if ($reason = $Run.probe.failure) {
+        $faults.probe = @{ text = "fails its probe ($reason)"; seconds = $ProbeFailSeconds; end = @{ cause = 'its probe failed' } }
+        $faults.probe.waits = $faults.probe.isLoading = -not $Run.probe.hasPassed
+    }
+    $faults
+}
+
+# Time the faults, and publish the phase. Return a fault for which the app is to be restarted.
+function Update-Fault([hashtable]$Run, [bool]$IsPaused) {
+    $now = Get-Clock
+    $isYoung = $now - $Status.started -lt $SlowStartSeconds
+    $earlier, $Run.faults = $Run.faults, (Find-Fault $Run)
+    $phases = @{}
+    foreach ($kind in $Run.faults.Keys) {
+        $fault = $Run.faults[$kind]
+        $fault.since = if ($earlier[$kind]) { $earlier[$kind].since } else { $now }
+        $fault.wasPaused = $IsPaused -or $earlier[$kind].wasPaused
+        if (-not $IsPaused -and $now - $fault.since -ge $fault.seconds -and -not ($isYoung -and $fault.waits)) { return $fault }
+        $hasLasted = $now - [Math]::Max($fault.since, $Status.changed) -ge $FaultSeconds  # a change may have cured it
+        $phase = if ($isYoung -and $fault.isLoading) { 'loading' } elseif ($hasLasted) { 'unhealthy' } else { 'faulty' }
+        $phases[$phase] = $fault.text
+    }
+    # A message box is an error if nobody answers it, or if its program has no other kind of window.
+    $working = @($Run.windows.Values | Where-Object { -not $_.box } | ForEach-Object { $_.owner })
+    foreach ($record in $Run.windows.Values | Where-Object { $_.box }) {
+        $phase = if ($now -ge $record.box.deadline -or $record.owner -notin $working) { 'error-box' } else { 'message-box' }
+        $phases[$phase] = $record.box.text
+    }
+    $worst = @('error-box', 'unhealthy', 'loading', 'faulty', 'message-box' | Where-Object { $phases.ContainsKey($_) }) + 'running'
+    Set-Phase $worst[0] $phases[$worst[0]]
+}
+
+# Return how the app has ended: with an exit code, or with the cause of a crash. Return nothing if it is just to be closed.
+function Watch-App([hashtable]$Run) {
     while (-not (Test-NewRequest)) {
-        Add-NewProcess $Living
-        if ($end = Find-End $run) {
-            return $end
+        $code = Update-Process $Run
+        Update-Token
+        if ($null -ne $code) { return @{ code = $code } }
+        Update-Window $Run
+        Update-Background $Run
+        if ($Run.probe) { Update-Check $Run.probe }
+        $isPaused = Test-File 'log/paused'
+        if ($fault = Update-Fault $Run $isPaused) {
+            Write-Log "it $($fault.text): closing it"
+            if ($fault.wasPaused) { return }  # the operator has closed it
+            return $fault.end
         }
-        Update-ScriptRestart $run
-        if ($MissingPage -and (Get-Clock) -ge $probeDue -and -not (Test-File 'log/paused')) {
-            if (Test-Server $MissingPage) {
-                Write-Log "$($MissingPage.Authority) answers now: starting the browser again"
-                return
-            }
-            $probeDue = (Get-Clock) + $ProbeSeconds
-        }
-        $windows = [Preflight.AppWindow]::Of([int[]]@($Living.Keys))
-        foreach ($process in Update-WindowArea $Living $windows) {
-            Write-Log "$($process.Name) has a window"
-            $run.exhibitEnd = $null
-        }
-        Update-Focus $focus $windows
-        $isUp = $Living[$Command.Id] -or $windows.Count -or @($Living.Values | Where-Object { $_.Area }).Count
-        Update-ErrorBox $boxes $windows
-        $box = Find-ErrorBox $boxes $windows
-        if ($box) { Set-Phase 'error-box' $box.text }
-        elseif ($boxes.Count -and -not $run.isDown) { Set-Phase 'message-box' }
-        elseif ($isUp -and -not $run.isDown) { Set-Phase 'running' }
-        else { Set-Phase 'windowless' }
-    }
-}
-
-# Run the app once. If that ends in a crash, return its cause.
-function Invoke-App {
-    $living = @{}
-    $readers = @()
-    try {
-        $settings = Read-Json 'settings.json'
-        $missingPage = Wait-Server $settings.page
-        if (Test-NewRequest) {
+        if ($isPaused) { continue }
+        Update-Focus $Run
+        if ($Run.missingServer) { Update-Check $Run.missingServer }
+        if ($Run.missingServer.hasPassed) {
+            Write-Log "$($Run.missingServer.target) answers now: starting the browser again"
             return
         }
-        $Status.started = Get-Clock
-        Write-Log "starting $($settings.command)"
-        $process, $streams = Start-Command $settings
-        $living[$process.Id] = $process
-        $readers = foreach ($stream in $streams) { [Preflight.AppLog]::Follow($LogFile, $stream) }
-        $end = Watch-App $process $living $missingPage
-        if ($end -and ($end.code -or $end.time - $Status.started -lt $HealthySeconds)) {
-            Format-ExitCode $end.code
-        }
     }
-    catch {
-        $failure = $_.Exception.GetBaseException()
-        $hint = $StartHints[[int]$failure.NativeErrorCode]
-        $cause = "cannot start: $(if ($hint) { $hint } else { $failure.Message })"
-        Write-Log $cause
-        $cause
-    }
-    Set-Phase 'waiting'
-    Stop-AppProcess
-    $living.Values | ForEach-Object { $_.Close() }
-    $readers | ForEach-Object { $null = $_.Join(1000) }
 }
 
-# Return when the app first started since the last deploy or requested restart, which may be now.
-function Get-FirstStart {
-    if ((Read-File 'log/first-start') -match '^(\S*) (\d+)$' -and $Matches[1] -eq $Status.request) {
-        return [long]$Matches[2]
+# Start the app once its servers answer, and return what Watch-App does.
+function Invoke-App([hashtable]$Run) {
+    $settings = Read-Json 'settings.json'
+    if (-not (Wait-Server $settings.wait_for ([long]::MaxValue))) { return }
+    $server = Get-PageServer $settings.page
+    if (-not (Wait-Server $server ((Get-Clock) + $ServerSeconds))) {
+        if ((Test-NewRequest) -or (Get-Obstacle)) { return }
+        Write-Log "$server does not answer: starting the browser without it"  # it may have a proxy or a copy of the page
+        $Run.missingServer = New-Check $server $ProbeSeconds
     }
+    $Run.probe = New-Check $settings.probe $ProbeSeconds $settings.folder
+    $Status.started = Get-Clock
+    $null = Get-FirstStart
+    Write-Log "starting $($settings.command)$(if ($Status.delay) { ' again' })"
+    Start-Command $Run $settings
+    Watch-App $Run
+}
+
+# --- Counting crashes, and restarting
+
+# Return when the app first started since the last deploy, requested restart or change of the machine, which may be now.
+function Get-FirstStart {
+    $occasion = $Status.request + $Status.token
+    if ((Read-File 'log/first-start') -match '^(\S*) (\d+)$' -and $Matches[1] -eq $occasion) { return [long]$Matches[2] }
     $now = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds()
-    try { Write-File 'log/first-start' "$($Status.request) $now" }
+    try { Write-File 'log/first-start' "$occasion $now" }
     catch { Write-Log "cannot note the first start: $_" }
     $now
 }
 
-function Add-Crash([string]$Cause, [long]$FirstStart) {
-    $now = Get-Clock
-    $isFirstHour = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds() - $FirstStart -lt $HourSeconds
-    if ($isFirstHour -or ($Status.crashes -and $now - $Status.crashed -lt $HourSeconds)) {
-        $Status.unhealthyUntil = $now + $HourSeconds
+# Rule 4: after a change of the machine, forget the crashes and the delay that they have caused.
+function Update-Token {
+    if ($token = Get-NewToken $Status.token) {
+        $Status.token, $Status.changed, $Status.cause = $token, (Get-Clock), $null
+        $Status.crashes = $Status.unhealthyUntil = $Status.endings = $Status.delay = $Status.due = 0
+        $null = Get-FirstStart
+        Write-Status
     }
-    $Status.crashes += 1
-    $Status.crashed, $Status.cause = $now, $Cause
-    Write-Status
 }
 
-# Keep the app running until the next request, which begins the count of crashes anew.
-function Invoke-Request {
-    $Status = @{ request = Read-File 'request'; started = Get-Clock; crashes = 0; unhealthyUntil = 0 }
+# Return whether the sign-in has started this launcher, with no deploy or restart since.
+function Test-SignIn {
+    $session = (Get-Process -Id $PID).SessionId
+    $desktop = Get-Process -Name 'sihost', 'explorer' -ErrorAction Ignore | Where-Object { $_.SessionId -eq $session }
+    $signIn = $desktop | ForEach-Object { $_.StartTime } | Where-Object { $_ } | Sort-Object | Select-Object -First 1
+    $signIn -and $signIn -gt [DateTime]::Now.AddSeconds(-$PatienceSeconds) -and $signIn -gt [IO.File]::GetLastWriteTime("$App/request")
+}
+
+# Count the end of a run, and choose the delay before the next.
+function Add-End([hashtable]$End) {
+    $now = Get-Clock
+    $uptime = $now - $Status.started
+    $cause = if ($End.code) { Format-ExitCode $End.code } else { $End.cause }
+    $isBrief = $End -and -not $cause -and $uptime -lt $HealthySeconds
+    $Status.endings, $Status.endedAfter = $(if ($isBrief) { $Status.endings + 1 } else { 0 }), $uptime
+    if ($cause) {
+        $isFirstHour = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds() - (Get-FirstStart) -lt $HourSeconds
+        $isRepeated = $Status.crashes -and $now - $Status.crashed -lt $HourSeconds
+        if (($isFirstHour -or $isRepeated) -and $now -ge $Status.excusedUntil) { $Status.unhealthyUntil = $now + $HourSeconds }
+        $Status.crashes, $Status.crashed, $Status.cause = ($Status.crashes + 1), $now, $cause
+    }
+    $doubled = [Math]::Min([Math]::Max(1, 2 * $Status.delay), $MaxDelaySeconds)
+    $Status.delay = if ($isBrief -or ($cause -and $uptime -lt $StableSeconds)) { $doubled } else { 1 }
+}
+
+# Keep the app running until the next request, which begins the count of crashes anew. $Killed tells whether it had
+# to be killed for this request, and the result does for the next.
+function Invoke-Request([bool]$Killed, [long]$ExcusedUntil) {
+    $Status = @{
+        format = 2; request = Read-File 'request'; token = "$(Get-NewToken)"; killed = $Killed; excusedUntil = $ExcusedUntil
+        started = Get-Clock; changed = 0; crashes = 0; unhealthyUntil = 0; endings = 0; delay = 0; due = 0
+    }
     Set-Phase 'waiting'
-    $delay, $due = 1, (Get-Clock)
     while ((Test-File 'settings.json') -and -not (Test-NewRequest)) {
-        if ((Get-Obstacle) -or (Get-Clock) -lt $due) {
+        Update-Token
+        if ((Get-Obstacle) -or (Get-Clock) -lt $Status.due) {
             Start-Sleep -Milliseconds 250
             continue
         }
-        $firstStart = Get-FirstStart
-        $cause = Invoke-App
-        if ((Get-Obstacle) -or (Test-NewRequest)) {
-            Write-Log 'closed on request'
-            continue
+        $run = @{ processes = @{}; windows = @{}; faults = @{}; readers = @() }
+        try { $end = Invoke-App $run }
+        catch {
+            $failure = $_.Exception.GetBaseException()
+            $hint = $StartHints[[int]$failure.NativeErrorCode]
+            $end = @{ cause = "cannot start: $(if ($hint) { $hint } else { $failure.Message })" }
+            Write-Log $end.cause
         }
-        if ($cause) {
-            Add-Crash $cause $firstStart
-        }
-        if (-not $cause -or (Get-Clock) - $Status.started -ge $StableSeconds) {
-            $delay = 1
-        }
-        Write-Log "next start in $delay s"
-        $due = (Get-Clock) + $delay
-        $delay = [Math]::Min(2 * $delay, $MaxDelaySeconds)
+        $isAsked = (Get-Obstacle) -or (Test-NewRequest)
+        if (-not $isAsked) { Add-End $end }
+        Set-Phase 'waiting'
+        Write-Status
+        $Killed = Stop-AppProcess
+        $run.processes.Values | ForEach-Object { $_.Close() }
+        Wait-Closed 1 { $run.readers | Where-Object { -not $_.IsCompleted } }
+        Write-Log $(if ($isAsked) { 'closed on request' } else { "next start in $($Status.delay) s" })
+        if (Test-NewRequest) { return $Killed }
+        if (-not $isAsked) { $Status.due = (Get-Clock) + $Status.delay }
     }
 }
 
@@ -1192,22 +1099,16 @@ function Invoke-Launcher {
     if ($ExecutionContext.SessionState.LanguageMode -ne 'FullLanguage') {
         throw 'an AppLocker or WDAC policy restricts PowerShell for the account'
     }
-    # Test-Launcher holds the lock for a moment.
-    for ($attempt = 1; -not ($lock = Open-Lock); $attempt++) {
-        if ($attempt -eq 10) {
-            return
-        }
+    for ($attempt = 1; -not ($lock = Open-Lock); $attempt++) {  # Test-Launcher holds the lock for a moment
+        if ($attempt -eq 10) { return }
         Start-Sleep -Milliseconds 130
     }
-    foreach ($file in 'status', 'paused', 'failure') {
-        [IO.File]::Delete("$App/log/$file")
-    }
+    'status', 'paused', 'failure' | ForEach-Object { [IO.File]::Delete("$App/log/$_") }
     Import-NativeCode
     [Preflight.AppJob]::Enter()
     [Preflight.AppConsole]::AllowInterrupts()
-    while (Test-File 'settings.json') {
-        Invoke-Request
-    }
+    $killed = Invoke-Request $false $(if (Test-SignIn) { (Get-Clock) + $SignInSeconds } else { 0 })
+    while (Test-File 'settings.json') { $killed = Invoke-Request ([bool]$killed) 0 }
     $lock.Dispose()
 }
 
@@ -1233,18 +1134,16 @@ function Invoke-ForApp([string[]]$Names, [scriptblock]$Action) {
 
 function Test-Launcher {
     $lock = Open-Lock
-    if ($lock) {
-        $lock.Dispose()
-    }
+    if ($lock) { $lock.Dispose() }
     -not $lock
 }
 
 function Wait-Until([scriptblock]$Condition, [string]$Failure) {
-    $deadline = (Get-Clock) + $PatienceSeconds
+    $deadline = (Get-Clock) + $PatienceSeconds + 2 * (Get-StopTimeout)  # for the windows, and then for Ctrl+C
     while (-not (& $Condition)) {
-        if ((Get-Clock) -gt $deadline) {
-            throw "${Failure}: restart the machine"
-        }
+        if ((Get-Clock) -gt $deadline) { throw "${Failure}: restart the machine" }
+        # A hold must not expire while an app is closing.
+        $OwnHolds.Keys | Where-Object { [IO.File]::Exists($_) } | ForEach-Object { [IO.File]::SetLastWriteTimeUtc($_, [DateTime]::UtcNow) }
         Start-Sleep -Milliseconds 100
     }
 }
@@ -1265,9 +1164,7 @@ function Test-LauncherMissing {
 
 # Return why there is no launcher, although the account is signed in.
 function Get-LauncherProblem {
-    if ($failure = (Read-File 'log/failure').Trim()) {
-        return "its launcher failed: $failure"
-    }
+    if ($failure = (Read-File 'log/failure').Trim()) { return "its launcher failed: $failure" }
     $task = "the scheduled task \Preflight\$Name"
     if (Get-Command -Name 'Get-ScheduledTaskInfo' -ErrorAction Ignore) {
         if ($info = Get-ScheduledTaskInfo -TaskPath '\Preflight\' -TaskName $Name -ErrorAction SilentlyContinue) {
@@ -1281,9 +1178,7 @@ function Get-LauncherProblem {
 function Start-Task {
     $ErrorActionPreference = 'Continue'
     $output = & schtasks.exe '/Run' '/TN' "\Preflight\$Name" 2>&1
-    if ($LASTEXITCODE) {
-        throw "cannot start the launcher of ${Name}: $output"
-    }
+    if ($LASTEXITCODE) { throw "cannot start the launcher of ${Name}: $output" }
 }
 
 function Start-Launcher {
@@ -1301,9 +1196,9 @@ function Start-Launcher {
     }
 }
 
-# The launcher of release 0.5.0 writes four words as its status.
+# Release 0.5.0 writes four words as its status, and 0.6.0 JSON without a format.
 function Test-OldLauncher {
-    (Read-File 'log/status') -match '^\S* \w+ \d+ \d+$'
+    (Read-File 'log/status') -match '^\S* (\w+ \d+ \d+|\{(?!.*"format":).*\})$'
 }
 
 # It ends when it finds no settings. Return whether it was running.
@@ -1315,22 +1210,26 @@ function Stop-OldLauncher {
         try { Wait-Until { -not (Test-Launcher) } "the launcher of $Name does not end" }
         finally { Write-File 'settings.json' $settings }
     }
-    if (Test-OldLauncher) {
-        [IO.File]::Delete("$App/log/status")
-    }
+    if (Test-OldLauncher) { [IO.File]::Delete("$App/log/status") }
     $isRunning
 }
 
 # Write the file that keeps the app closed, and wait until the launcher has closed it.
 function Close-App([string]$Reason) {
+    if (-not (Test-File '../changed')) { Write-File '../changed' '' }
     $request = [Guid]::NewGuid().ToString()
-    Write-File $Reason $request
+    if ($Reason -eq 'held') { $OwnHolds["$App/held"] = $true }
+    if ((Read-File $Reason) -ne 'declared') { Write-File $Reason $request }
     Write-File 'request' $request
     Wait-Until { (Read-File 'log/status').StartsWith($request) -or -not (Test-Launcher) } "$Name does not end"
+    if ((Test-Launcher) -and (Read-Status).killed) {
+        $text = "$Name did not close within $(Get-StopTimeout) s, and was killed: if it needs longer to save, raise stop_timeout"
+        [Console]::Error.WriteLine("preflight-warning: app_killed: $text")
+    }
 }
 
 function Get-NewSettingsFile {
-    $SettingsFiles | Where-Object { (Test-File "next/$_") -and -not (Read-File "next/$_").Equals((Read-File $_)) }
+    'environment.json', 'settings.json' | Where-Object { (Test-File "next/$_") -and -not (Read-File "next/$_").Equals((Read-File $_)) }
 }
 
 function Test-Program {
@@ -1347,9 +1246,7 @@ function Open-App([bool]$WithNewSettings) {
         }
     }
     [IO.File]::Delete("$App/held")
-    if ($needsLauncher) {
-        Start-Launcher
-    }
+    if ($needsLauncher) { Start-Launcher }
 }
 
 function Test-RestartDue {
@@ -1363,9 +1260,7 @@ function Get-Description {
 }
 
 function Assert-Program {
-    if (Test-Program) {
-        return
-    }
+    if (Test-Program) { return }
     $settings = Read-Json 'next/settings.json'
     $advice = 'check command'
     if ([IO.Directory]::Exists($settings.folder)) {
@@ -1381,9 +1276,7 @@ function Assert-Program {
 # Return what an app with these settings runs. A program in its folder counts by its content.
 function Get-Fingerprint([string]$SettingsFolder) {
     $settings = Read-Json "$SettingsFolder/settings.json"
-    if (-not $settings) {
-        return ''
-    }
+    if (-not $settings) { return '' }
     $origin = ''
     if ([IO.Directory]::Exists($settings.folder)) {
         $origin = [IO.Path]::GetFullPath($settings.folder)
@@ -1398,13 +1291,9 @@ function Get-Fingerprint([string]$SettingsFolder) {
 
 # If this app is new and runs the same as another, as after a rename, return the other's name.
 function Find-Twin {
-    if ((Test-File 'settings.json') -or -not ($ours = Get-Fingerprint 'next')) {
-        return
-    }
+    if ((Test-File 'settings.json') -or -not ($ours = Get-Fingerprint 'next')) { return }
     foreach ($other in Get-AppName) {
-        if ($ours.Equals((Get-Fingerprint "../$other"))) {
-            return $other
-        }
+        if ($ours.Equals((Get-Fingerprint "../$other"))) { return $other }
     }
 }
 
@@ -1415,9 +1304,7 @@ function Test-Paused {
 
 # During a pause, an app that we closed would not come back.
 function Assert-NotPaused {
-    if (Test-Paused) {
-        throw "$Name is paused: run 'preflight-app resume' first"
-    }
+    if (Test-Paused) { throw "$Name is paused: run 'preflight-app resume' first" }
 }
 
 function Start-App {
@@ -1432,25 +1319,17 @@ function Start-App {
         Open-App $true
         [IO.File]::Delete("$App/stopped")
     }
-    if (Test-LauncherMissing) {
-        Start-Launcher
-    }
+    if (Test-LauncherMissing) { Start-Launcher }
     Get-Description
 }
 
 # next\ may hold the settings for a build that has not arrived, so keep the current ones.
 function Restart-App {
-    if (Test-File 'stopped') {
-        throw (Get-Description)
-    }
-    if (-not (Test-File 'settings.json')) {
-        throw "$Name has not been started"
-    }
+    if (Test-File 'stopped') { throw (Get-Description) }
+    if (-not (Test-File 'settings.json')) { throw "$Name has not been started" }
     Assert-NotPaused
     Open-App $false
-    if (Test-LauncherMissing) {
-        Start-Launcher
-    }
+    if (Test-LauncherMissing) { Start-Launcher }
     Get-Description
 }
 
@@ -1488,17 +1367,13 @@ function Format-Path([string]$Path) {
 
 # Return the other apps whose folder, command, arguments or page lie in this app's folder.
 function Find-Dependent {
-    $own = Read-Json $(if (Test-File 'next/settings.json') { 'next/settings.json' } else { 'settings.json' })
-    if (-not $own.folder) {
-        return
-    }
+    $own = Read-NewestSettings
+    if (-not $own.folder) { return }
     $inFolder = [regex]::Escape((Format-Path $own.folder)) + '([/";]|$)'
     Invoke-ForApp @(@(Get-AppName) -ne $Name) {
         $settings = Read-Json 'settings.json'
         foreach ($word in @('', $settings.command, [Uri]::UnescapeDataString("$($settings.page)")) + $settings.args) {
-            if ((Format-Path "$($settings.folder)/$word") -match $inFolder) {
-                return $Name
-            }
+            if ((Format-Path "$($settings.folder)/$word") -match $inFolder) { return $Name }
         }
     }
 }
@@ -1533,9 +1408,7 @@ function Format-Duration([long]$Seconds) {
 function Read-Status {
     foreach ($attempt in 1, 2, 3) {
         $text = Read-File 'log/status'
-        if ($text -match '^\S* (\{.*\})$') {
-            return ConvertFrom-Json -InputObject $Matches[1]
-        }
+        if ($text -match '^\S* (\{.*\})$') { return ConvertFrom-Json -InputObject $Matches[1] }
         if ($text -match '^\S* (\w+) (\d+) (\d+)$') {  # release 0.5.0 counts only short runs in a row
             $isStable = $Matches[1] -eq 'running' -and (Get-Clock) - $Matches[2] -ge $StableSeconds
             $phase = if ($isStable -or $Matches[3] -eq '0') { $Matches[1] } else { 'waiting' }
@@ -1545,72 +1418,86 @@ function Read-Status {
     }
 }
 
-# Return the app's row of "status", and under "problem" what keeps "health" from passing.
+# Return the state of an app that may run, and what keeps "health" from passing.
+function Get-Verdict([object]$Status, [long]$Uptime) {
+    $hasCrashed = (Get-Clock) -lt [long]$Status.unhealthyUntil
+    $lastCrash = "$(Format-Duration ((Get-Clock) - $Status.crashed)) ago ($($Status.cause))"
+    $isYoung = $Status.phase -in $null, 'waiting' -or $Uptime -lt $HealthySeconds
+    if ($Status.phase -eq 'error-box') { 'unhealthy', "shows an error box: `"$($Status.detail)`"" }
+    elseif ($Status.phase -eq 'unhealthy') { 'unhealthy', $Status.detail }
+    elseif ($hasCrashed -and $Status.phase -eq 'waiting' -and $Status.cause -like 'cannot start*') { 'unhealthy', $Status.cause }
+    elseif ($hasCrashed -and $Status.crashes -eq 1) { 'unhealthy', "has crashed in its first hour, $lastCrash" }
+    elseif ($hasCrashed) { 'unhealthy', "has crashed $($Status.crashes) times, last $lastCrash" }
+    elseif ($isYoung -and $Status.endings -ge 3) {
+        'unhealthy', "keeps ending: it exited with 0 after $($Status.endedAfter) s, $($Status.endings) times in a row"
+    }
+    elseif ($Status.phase -eq 'windowless') { 'starting', 'has no window' }  # release 0.6.0
+    elseif ($Status.phase -in 'waiting', 'loading' -and $Status.detail) { 'starting', $Status.detail }
+    elseif ($isYoung) { 'starting', 'does not stay up' }
+    elseif ($Status.phase -eq 'message-box') { 'healthy', 'keeps showing message boxes' }
+    else { 'healthy', $Status.detail }
+}
+
+# Return the app's row of "status", with its "problem".
 function Get-Report {
     $hasLauncher = Test-Launcher
     $status = if ($hasLauncher) { Read-Status } else { $null }
-    $now = Get-Clock
-    $uptime = if ($status.phase -in 'running', 'windowless', 'message-box', 'error-box') { $now - $status.started } else { $null }
-    $crashAge = if ($status.crashes) { $now - $status.crashed } else { $null }
-    $lastCrash = "$(Format-Duration $crashAge) ago ($($status.cause))"
-    $hasCrashed = $now -lt [long]$status.unhealthyUntil
+    if ($status.format -and (Get-NewToken $status.token)) {  # the launcher has not noticed the change yet
+        $phase = $status.phase -replace 'unhealthy', 'faulty'
+        $status = @{ phase = $phase; detail = $status.detail; started = $status.started }
+    }
+    $uptime = if ($status.phase -notin $null, 'waiting') { (Get-Clock) - $status.started } else { $null }
     $state, $problem = $(
         if (Test-File 'stopped') { 'stopped' }
         elseif (-not $hasLauncher) { 'not-running' }
         elseif (Test-File 'log/paused') { 'paused' }
         elseif (Test-Held) { 'updating' }
-        elseif ($status.phase -eq 'error-box') { 'unhealthy', "shows an error box: `"$($status.detail)`"" }
-        elseif ($hasCrashed -and $status.phase -eq 'waiting' -and $status.cause -like 'cannot start*') { 'unhealthy', $status.cause }
-        elseif ($hasCrashed -and $status.crashes -eq 1) { 'unhealthy', "has crashed in its first hour, $lastCrash" }
-        elseif ($hasCrashed) { 'unhealthy', "has crashed $($status.crashes) times, last $lastCrash" }
-        elseif ($status.phase -eq 'windowless') { 'starting', 'has no window, and its command has ended' }
-        elseif ([long]$uptime -lt $HealthySeconds) { 'starting', 'does not stay up' }
-        elseif ($status.phase -eq 'message-box') { 'healthy', 'keeps showing message boxes' }
-        else { 'healthy' }
+        else { Get-Verdict $status $uptime }
     )
     $build = (Read-File 'build').Trim()
-    if (-not $build) {
-        $build = $null
-    }
     [ordered]@{
         name = $Name
         state = $state
-        build = $build
+        build = if ($build) { $build } else { $null }
         uptime_s = $uptime
         crashes = [int]$status.crashes
-        last_crash_s_ago = $crashAge
+        last_crash_s_ago = if ($status.crashes) { (Get-Clock) - $status.crashed } else { $null }
         last_crash_cause = $status.cause
         problem = $problem
     }
 }
 
+# Fail with the last three distinct lines since the app started afresh, or as many of them as fit.
 function Exit-Unhealthy([string]$Problem) {
-    $tail = ((Read-File "log/$Name.log").TrimEnd().Split("`n") | Select-Object -Last 10) -join "`n"
-    $tail.Substring([Math]::Max(0, $tail.Length - 2000))
-    throw "$Name ${Problem}: see $LogFile"
+    $log = (Read-File "log/$Name.log.1") + (Read-File "log/$Name.log")
+    $log = $log.Substring([Math]::Max(0, $log.Length - 50000))
+    $lines = ($log -split ' preflight: (?:closed on request|starting .*(?<! again))\r\n')[-1] -split '[\r\n]+' -notmatch '^[\d-]{10} [\d:]{8} preflight: '
+    $last = @()
+    for ($index = $lines.Count - 1; $index -ge 0 -and $last.Count -lt 3; $index--) {
+        $line = Format-Line $lines[$index] 250
+        if (-not $line -or $line -in $last) { continue }
+        if (((@($line) + $last) -join ' | ').Length -gt 250) { break }
+        $last = @($line) + $last
+    }
+    $reason = "$Name $(Format-Line $Problem 400)"
+    if ($last) { throw "$reason; last output: $($last -join ' | ')" }
+    throw "${reason}: see $LogFile"
 }
 
 function Exit-NotRunning {
     try { $isSignedIn = Test-SignedIn } catch { $isSignedIn = $false }  # only an administrator may ask
-    if ($isSignedIn -or (Test-File 'log/failure')) {
-        throw "$Name is not running: $(Get-LauncherProblem)"
-    }
+    if ($isSignedIn -or (Test-File 'log/failure')) { throw "$Name is not running: $(Get-LauncherProblem)" }
     throw "$Name is not running: sign its account in, or run 'preflight-app start $Name'"
 }
 
 function Test-Health {
+    if ((Read-File 'stopped') -eq 'declared') { return "$Name is stopped, as the playbook says" }
     $deadline = (Get-Clock) + $PatienceSeconds
     while (-not ($obstacle = Get-Obstacle)) {
         $report, $isLate = (Get-Report), ((Get-Clock) -ge $deadline)
-        if ($report.state -eq 'healthy' -and -not $report.problem) {
-            return "$Name has been running for $($report.uptime_s) s"
-        }
-        if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) {
-            Exit-NotRunning
-        }
-        if ($report.state -eq 'unhealthy' -or $isLate) {
-            Exit-Unhealthy $report.problem
-        }
+        if ($report.state -eq 'healthy' -and -not $report.problem) { return "$Name has been running for $($report.uptime_s) s" }
+        if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) { Exit-NotRunning }
+        if ($report.state -eq 'unhealthy' -or $isLate) { Exit-Unhealthy $report.problem }
         Start-Sleep -Seconds 1
     }
     throw "$Name is $obstacle"
@@ -1652,9 +1539,7 @@ function Format-Status([bool]$AsJson) {
 # --- The command line
 
 function Set-Pause([bool]$Paused) {
-    if ($Name) {
-        throw "'preflight-app $Verb' acts on all apps: leave out the name"
-    }
+    if ($Name) { throw "'preflight-app $Verb' acts on all apps: leave out the name" }
     # The settings of another account's app cannot be seen.
     $folders = [IO.Directory]::GetDirectories($PSScriptRoot) | Where-Object { [IO.File]::Exists("$_/settings.json") }
     if (-not $folders) {
@@ -1672,9 +1557,7 @@ try {
         Format-Status ([bool]$Name) | ForEach-Object { [Console]::Out.WriteLine($_) }  # never wrapped
         exit 0
     }
-    if ($Verb -eq 'status' -or (-not $Name -and $Verb -notin 'pause', 'resume')) {
-        throw $usage
-    }
+    if ($Verb -eq 'status' -or (-not $Name -and $Verb -notin 'pause', 'resume')) { throw $usage }
     if ($Name -match '[^\w-]' -or -not (Test-Path -LiteralPath $App -PathType Container)) {
         $names = Get-AppName
         throw "there is no app '$Name'; this machine has: $(if ($names) { $names } else { 'none' })"

@@ -12,6 +12,9 @@ inputs:
   folder: {type: string, default: "", description: 'the build''s place and the working directory; defaults to /opt/NAME or C:\Apps\NAME'}
   exclude: {default: [], description: patterns for what to leave out of the build}
   keep: {default: [], description: "patterns for the build's files that the machine may edit, such as settings"}
+  stop_timeout: {type: int, default: 5, description: the seconds that the app gets to close before it is killed}
+  wait_for: {default: "", description: a port or URL that must answer before the app starts}
+  probe: {default: "", description: "a port, URL or command that shows whether the app works"}
   state:
     type: string
     default: running
@@ -34,6 +37,12 @@ tasks:
         valid: "{{ args is sequence and args is not string and args is not mapping }}"
       - name: environment is a map, whose names take only letters, digits and _
         valid: '{{ environment is mapping and not environment | reject("match", "[A-Za-z_][A-Za-z0-9_]*\\Z") | list }}'
+      - name: stop_timeout is a number of seconds, from 1 to 3600
+        valid: "{{ 1 <= stop_timeout <= 3600 }}"
+      - name: wait_for is a port, host:port or URL, such as 8080 or http://localhost:8080/ready
+        valid: "{{ wait_for in ['', none] or wait_for | string is match('(([\\\\w.-]+:|\\\\[[0-9a-fA-F:]+]:)?([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])|https?://[^\\\\s/?#]\\\\S*)\\\\Z') }}"
+      - name: probe is a port, host:port or URL, or a command as a list, such as [./check.sh, --quick]
+        valid: "{{ probe in ['', none] or probe | string is match('(([\\\\w.-]+:|\\\\[[0-9a-fA-F:]+]:)?([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])|https?://[^\\\\s/?#]\\\\S*)\\\\Z') or probe is sequence and probe is not string and probe is not mapping }}"
 
   - name: Launcher
     when: &installs command != '' and state != 'absent'
@@ -58,7 +67,10 @@ tasks:
           "account": {{ username | tojson }},
           "folder": {{ (folder or 'C:/Apps/' ~ name) | tojson }},
           "command": {{ command | tojson }},
-          "args": {{ args | map('string') | list | tojson }}
+          "args": {{ args | map('string') | list | tojson }},
+          "stop_timeout": {{ stop_timeout }},
+          "wait_for": {{ (wait_for or '') | string | tojson }},
+          "probe": {{ (probe | string if probe is string or probe is number else (probe or []) | map('string') | list) | tojson }}
         }
 
   - name: Keep the firewall's prompt off the screen
@@ -86,6 +98,7 @@ tasks:
       env: {APP: "{{ name }}", VERB: stop}
 
   - name: Copy the build
+    register: copied
     when:
       - *installs
       - &source_folder "{{ '' if build is search('(?i)[.](zip|tar|tgz|tbz2|txz|gz|bz2|xz)$') else build }}"
@@ -99,6 +112,7 @@ tasks:
       app: "{{ name }}"
 
   - name: Unpack the build
+    register: unpacked
     when:
       - *installs
       - &source_archive "{{ build if build is search('(?i)[.](zip|tar|tgz|tbz2|txz|gz|bz2|xz)$') else '' }}"
@@ -119,6 +133,18 @@ tasks:
         APP: "{{ name }}"
         VERB: "{{ 'start-afresh' if state == 'restarted' else 'start' }}"
         CHANGED: "{{ settings.changed or variables.changed }}"
+
+  - name: Look for a script that hides crashes
+    when:
+      - *installs
+      - not probe
+      - command is not search('(?i)[.](exe|jar)$')
+      - copied.changed or unpacked.changed or settings.changed
+    read_only: true
+    ignore_errors: true
+    powershell:
+      file: hidden-crashes.ps1
+      env: {APP: "{{ name }}", FOLDER: *folder, COMMAND: "{{ command }}"}
 
   - name: Remove it from the desktop
     when: state == 'absent'

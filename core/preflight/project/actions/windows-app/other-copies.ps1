@@ -12,7 +12,7 @@ foreach ($app in Get-ChildItem -LiteralPath "$env:ProgramFiles/Preflight Apps" -
 }
 foreach ($process in Get-Process) {
     if ((Format-Folder $process.Path).StartsWith($folder, [StringComparison]::OrdinalIgnoreCase)) {
-        [Console]::Error.WriteLine("preflight-warning: $($process.Path) already runs: close it and remove its autostart, or $env:APP runs twice")
+        [Console]::Error.WriteLine("preflight-warning: app_other_copy: $($process.Path) already runs: close it and remove its autostart, or $env:APP runs twice")
         break
     }
 }

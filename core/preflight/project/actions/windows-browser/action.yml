@@ -37,6 +37,10 @@ tasks:
     uses: preflight/windows-launcher
     with: {name: Browser, username: "{{ username or 'Users' }}"}
 
+  # An apply that changes the machine notes it here, so that earlier crashes no longer count.
+  - name: Let the launcher hear of repairs
+    file: {dest: 'C:\Program Files\Preflight Apps\changed'}
+
   - name: Write how the browser is started
     file:
       dest: '{{ folder }}\browser.ps1'
