@@ -13,9 +13,15 @@ Missing parent folders are created. They normally belong to the account that run
 `/srv/media` in the example. But if the existing folder above them already belongs to the task's
 `owner`, they get the task's `owner` and `group` too.
 
-What root creates in an account's home belongs to that account, unless you set `owner`, `group` or a
-file's private `mode`, or the folder above is root's. The check shows that owner if the account
-already exists. For a file that the account must not edit, set `owner: root`.
+If a task with root rights creates something in an account's home, that account becomes the owner,
+so that its programs can use it. The check shows that owner, if the account already exists. For a
+file that the account must not edit, set `owner: root`.
+
+The account does not become the owner in these cases:
+
+- The task sets `owner` or `group`.
+- The task gives a file a private `mode`, such as `0600`.
+- The folder above the new entry belongs to root.
 """
 
 from __future__ import annotations

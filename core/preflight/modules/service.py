@@ -24,9 +24,10 @@ A service that the task starts must still be running one second later. Otherwise
 shows the journal. It also fails if systemd skips the unit for a `Condition…=` line. A failed unit
 counts as stopped.
 
-`disabled` *masks* the unit, so that nothing can start it. Another `startup_type` undoes that.
-Your own units in `/etc/systemd/system`, and instances of your own templates there, get
-`systemctl disable` instead.
+`disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
+`startup_type`. A unit of your own in `/etc/systemd/system` cannot be masked, because the mask would
+replace its file. Such a unit gets `systemctl disable` instead, and so do the instances of a
+template unit there.
 
 - `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
 - With `user`, the task still needs root. The account must be signed in, or
