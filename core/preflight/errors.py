@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from enum import StrEnum
+from typing import TypeVar
 
 EXIT_OK = 0
 EXIT_FAILED = 1
@@ -112,7 +113,10 @@ class Problem:
         return f"Problem({str(self)!r})"
 
 
-def sort_problems(problems: Iterable[Problem]) -> list[Problem]:
+ProblemT = TypeVar("ProblemT", bound=Problem)
+
+
+def sort_problems(problems: Iterable[ProblemT]) -> list[ProblemT]:
     """Sort problems by position within each file, keeping files in order of appearance."""
     unsorted = list(problems)
     files = {
@@ -127,7 +131,7 @@ class ConfigError(Exception):
     ``problems`` lists all errors, in file order.
     """
 
-    def __init__(self, problems: list[Problem] | str) -> None:
+    def __init__(self, problems: Sequence[Problem] | str) -> None:
         all_problems = [Problem(problems)] if isinstance(problems, str) else problems
         # Remove duplicates, which come from files used twice and from YAML aliases.
         first: dict[object, Problem] = {}

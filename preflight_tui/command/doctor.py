@@ -7,6 +7,7 @@ import sys
 from argparse import ArgumentParser, Namespace
 from collections import Counter
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 from preflight import __version__, debug_log
@@ -43,7 +44,8 @@ def run(args: Namespace) -> int:
     """Diagnose the targets in turn. Return 1 if a step failed."""
     ask = make_prompter(args)
     project = find_project(Path.cwd())
-    hosts = resolve_hosts_for_sudo(project, [*args.targets, *args.target], ask, print_warning)
+    warn = partial(print_warning, project.warning_policy)
+    hosts = resolve_hosts_for_sudo(project, [*args.targets, *args.target], ask, warn)
     if args.modules and not args.yes and not _confirm(hosts):
         print_error("cancelled: no target was contacted")
         return EXIT_CANCELLED

@@ -9,13 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
-from preflight.events import Diagnostic, Event, RunStarted, TargetFinished
+from preflight.events import Event, RunStarted, TargetFinished
+from preflight.events.warning_gate import warning_event
 from preflight.project.inventory.loader import find_project, select
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE, ad_hoc_playbook, implies_windows
 from preflight.records.run_folders import commands_folder, list_runs
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 from preflight.system.terminal import stdin_has_data
+from preflight.warnings import Warn
 from preflight_tui.command.shared.flags import (
     add_run_flags,
     add_secret_variable_flag,
@@ -104,7 +106,7 @@ def _watch_stdin(engine: Engine) -> None:
     def check(event: Event) -> None:
         if isinstance(event, RunStarted | TargetFinished) and stdin_has_data():
             engine.bus.remove_sink(check)
-            engine.bus.emit(Diagnostic(level="warning", summary=_UNREAD_STDIN))
+            engine.bus.emit(warning_event(Warn.STDIN_NOT_READ.saying(_UNREAD_STDIN)))
 
     engine.add_sink(check)
 

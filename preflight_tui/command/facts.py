@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from argparse import SUPPRESS, ArgumentParser, Namespace
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import cast
 
@@ -61,7 +62,8 @@ def run(args: Namespace) -> int:
     project = find_project(Path.cwd())
     selectors, ask = [*args.targets, *args.target], make_prompter(args)
     if args.for_menu:
-        hosts = resolve_hosts_for_sudo(project, selectors, ask, print_warning)
+        warn = partial(print_warning, project.warning_policy)
+        hosts = resolve_hosts_for_sudo(project, selectors, ask, warn)
         with announce_new_keys(args):
             run_until_signal(ask_for_apps(project.folder, hosts))
         return 0

@@ -14,12 +14,14 @@ from functools import partial
 from pathlib import Path
 
 from preflight.engine.queries import resolve_hosts, resolve_hosts_for_sudo
+from preflight.errors import ConfigError
 from preflight.fetch.download import Fetch, Fetched
 from preflight.fetch.follow import follow
 from preflight.fetch.log_text import LogUpdate
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.text import format_bytes
+from preflight_tui.command.shared.error_output import problem_json
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,
@@ -74,7 +76,8 @@ def run(args: Namespace) -> int:
     ask = make_prompter(args)
     if args.become:
         secret_vars = sources(args.secret_var)
-        hosts = resolve_hosts_for_sudo(project, args.target, ask, print_warning, secret_vars)
+        warn = partial(print_warning, project.warning_policy)
+        hosts = resolve_hosts_for_sudo(project, args.target, ask, warn, secret_vars)
     else:
         hosts = resolve_hosts(project, args.target, ask)
     if args.for_viewer:
@@ -92,6 +95,12 @@ def run(args: Namespace) -> int:
 
     with announce_new_keys(args):
         run_until_signal(fetch_with_progress())
+    for result in fetch.results:
+        try:
+            result.warnings = project.warning_policy.sift(result.warnings)
+        except ConfigError as exc:
+            result.warnings = []
+            result.errors += map(str, exc.problems)
     if args.output == "json":
         print_json({"targets": list(map(_to_json, fetch.results))})
     else:
@@ -148,7 +157,7 @@ def _print_results(results: Sequence[Fetched]) -> None:
         lines: list[tuple[str, str]] = []
         if result.files or not result.errors:
             lines.append(("fetched", _describe_files(result)))
-        lines += [("warning", warning) for warning in result.warnings]
+        lines += [("warning", warning.labelled) for warning in result.warnings]
         lines += [("FAILED", error) for error in result.errors]
         for status, text in lines:
             print_line(f"{result.target:{width}}  {status:7}  {text}")
@@ -166,6 +175,7 @@ def _to_json(result: Fetched) -> dict[str, object]:
         "name": result.target,
         "status": "failed" if result.errors else "ok",
         "files": result.files,
-        "warnings": result.warnings,
+        "warnings": [warning.text for warning in result.warnings],
+        "diagnostics": [problem_json(warning) for warning in result.warnings],
         "errors": result.errors,
     }

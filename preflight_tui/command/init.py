@@ -35,7 +35,11 @@ vars:
 
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
+  constant_condition: error
   inline_template_tag: error
+  lost_backslashes: error
+  never_tag: error
+  secret_as_text: error
 
 inventory:
   groups:

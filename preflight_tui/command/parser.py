@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import importlib
-import sys
 from argparse import SUPPRESS, Action, ArgumentParser, Namespace, RawDescriptionHelpFormatter
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -113,17 +112,12 @@ def parse(argv: list[str], prog: str) -> Namespace:
 
 
 def _spell_out(argv: list[str], command: str, parser: Parser) -> list[str]:
-    """Return ``argv`` with every flag in full, and warn about each abbreviation."""
+    """Return ``argv`` with every flag in full."""
     flags = {flag: action for action in parser.arguments for flag in action.option_strings}
     try:
-        spelled = spell_out(argv, command, flags)
+        return spell_out(argv, command, flags)
     except SpellingError as exc:
         parser.error(str(exc))
-    for word, flag in spelled.abbreviations.items():
-        print(
-            f"{parser.prog}: warning: {word} is read as {flag}; write it in full", file=sys.stderr
-        )
-    return spelled.argv
 
 
 def _without_command(rest: list[str], args: Namespace, parent: Command, name: str) -> Namespace:

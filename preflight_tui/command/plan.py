@@ -9,7 +9,6 @@ from preflight.engine.validation import param_errors
 from preflight.errors import sort_problems
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
-from preflight.warnings.names import with_name
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
@@ -36,7 +35,7 @@ def run(args: Namespace) -> int:
         print_json([_to_json(plan) for plan in prepared.plans])
         return 0
     for warning in sort_problems(prepared.warning_policy.visible(prepared.warnings())):
-        print_error(plain(str(with_name(warning))))
+        print_error(plain(warning.labelled))
     for line in prepared.playbook.description.splitlines():
         print(plain(line))
     targets_by_lines: dict[tuple[str, ...], list[str]] = {}

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from argparse import ArgumentParser, Namespace
+from collections.abc import Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from preflight.warnings import NamedWarning, Warn
 from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import (
     add_plugin_flags,
@@ -63,11 +65,10 @@ def _chosen_targets(run: PastRun, selectors: list[str]) -> list[str]:
     raise ConfigError(f"-t {','.join(names)} matches none of the targets of run {run.run_id}")
 
 
-def _warn_about_left_out_targets(run: PastRun) -> None:
+def _left_out_targets(run: PastRun) -> Iterator[NamedWarning]:
     """If ``run`` retried only some targets, say how to retry the others."""
     from preflight.errors import ConfigError
     from preflight.request import load_request
-    from preflight_tui.command.shared.printing import print_warning
 
     reported: set[str] = set()
     chain: dict[str, Retry] = {}  # by the id of the retried run, newest first
@@ -83,7 +84,7 @@ def _warn_about_left_out_targets(run: PastRun) -> None:
         unfinished = {name for name, is_complete in retry.targets.items() if not is_complete}
         if names := sorted(unfinished - selected - reported):
             reported.update(names)
-            print_warning(
+            yield Warn.TARGET_LEFT_OUT.saying(
                 f"this retry leaves out targets that were unfinished in run {run_id}; "
                 f"if they still are: preflight retry {run_id} -t {','.join(names)}"
             )
@@ -114,8 +115,7 @@ def run(args: Namespace) -> int:
             f"preflight-tui attach {past_run.run_id} shows it"
         )
     request = retry_request(past_run, paths)
-    if not (args.only or args.target):
-        _warn_about_left_out_targets(past_run)
+    warnings = [] if args.only or args.target else [*_left_out_targets(past_run)]
     search = plugin_search(args)
     request = structs.replace(
         request,
@@ -123,4 +123,4 @@ def run(args: Namespace) -> int:
         secret_vars={**request.secret_vars, **sources(args.secret_var)},
         plugins=search if search.extra else request.plugins,
     )
-    return run_request(request, args)
+    return run_request(request, args, warnings=warnings)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from argparse import SUPPRESS, ArgumentParser, Namespace
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -51,7 +52,8 @@ def run(args: Namespace) -> int:
 
     project = find_project(Path.cwd())
     selectors = [*args.targets, *args.target]
-    hosts = resolve_hosts_for_sudo(project, selectors, make_prompter(args), print_warning)
+    warn = partial(print_warning, project.warning_policy)
+    hosts = resolve_hosts_for_sudo(project, selectors, make_prompter(args), warn)
     default = Gallery.of_project(project.folder, is_automatic=args.for_wall)
     gallery = Gallery(args.dir.absolute()) if args.dir else default
     concurrency = args.concurrency or len(hosts)

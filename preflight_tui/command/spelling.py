@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from argparse import REMAINDER, Action
 from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
 
 SAFEGUARD_FLAGS = frozenset(
     {
@@ -81,19 +80,12 @@ class SpellingError(Exception):
     """A word is ambiguous, or must not be taken for a flag. The message says what to write."""
 
 
-class Spelled(NamedTuple):
-    """Arguments with every flag in full, and the flag that each abbreviation stood for."""
-
-    argv: list[str]
-    abbreviations: dict[str, str]
-
-
-def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) -> Spelled:
+def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) -> list[str]:
     """Expand the abbreviated ``flags`` of a command. Raises :class:`SpellingError`.
 
     Unknown words are left for the parser to report.
     """
-    spelled = Spelled(list(argv), {})
+    spelled = list(argv)
     only_checks = command == "plugin run" and "--apply" not in argv
     for index, argument in enumerate(argv):
         if argument == "--":
@@ -108,8 +100,7 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) ->
             if word in _ONE_DASH_HINTS:
                 raise SpellingError(f"{word} is not a flag here: {_ONE_DASH_HINTS[word]}")
         if flag != word:
-            spelled.argv[index] = f"{flag}{equals}{value}"
-            spelled.abbreviations[word] = flag
+            spelled[index] = f"{flag}{equals}{value}"
         if flag in flags and flags[flag].nargs == REMAINDER:
             break
     return spelled

@@ -12,6 +12,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import cast
 
+from msgspec.structs import replace
+
 from preflight.bundles.manifest import Machine, this_machine
 from preflight.bundles.plugins import StagedPlugin, stage_plugin
 from preflight.bundles.signature import sign
@@ -31,13 +33,14 @@ from preflight.modules import BUILTINS
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.system.locks import file_lock
+from preflight.warnings import Warn
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
     add_warning_flag,
 )
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json, print_line
+from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_warning
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
 
 _DEFAULT_OUTPUT = Path("dist/bundles")
@@ -93,6 +96,7 @@ def _python_version(text: str) -> str:
 def run(args: Namespace) -> int:
     """Write the bundles. Only targets without a declared platform are contacted."""
     prepared = prepare_request(playbook_request(args), args, fetch=True)
+    prepared.warning_policy.sift(prepared.warnings())  # an error would stop the bundle on site
     machines = _identify_machines(prepared)
     output: Path = args.bundle_output_dir or prepared.project.folder / _DEFAULT_OUTPUT
     names = _bundle_names(prepared.playbook.name, machines)
@@ -207,10 +211,7 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
     modules = {task.module for plan in prepared.plans for task in plan.all_tasks}
     plugins = [plugin for plugin in prepared.discovery.plugins if plugin.name in modules]
     staged: dict[tuple[str, str], StagedPlugin] = {}
-    warn_once = cache(print_error)
-
-    def warn(problem: Problem) -> None:
-        warn_once(f"warning: {problem}")
+    warn = cache(partial(print_warning, prepared.warning_policy))
 
     def stage_once(plugin: DiscoveredPlugin, machine: Machine) -> StagedPlugin:
         key = plugin.name, machine.platform
@@ -230,7 +231,7 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
 
     return StageConfig(
         playbook=prepared.playbook,
-        project=prepared.project,
+        project=replace(prepared.project, warning_levels=dict(prepared.warning_policy.levels)),
         sources=source_params(modules, prepared.discovery.names),
         plugins={plugin.name: partial(stage_once, plugin) for plugin in plugins},
         vault=prepared.vault,
@@ -269,7 +270,8 @@ def _engine_libraries(
     if wheels is None:
         if len(platforms) > 1:
             hint = "stage other platforms into separate directories"
-            print_error(f"warning: {ENGINE_NAME} will run only on {machine.platform}: {hint}")
+            text = f"{ENGINE_NAME} will run only on {machine.platform}: {hint}"
+            print_warning(prepared.warning_policy, Warn.ENGINE_FOR_ONE_PLATFORM.saying(text))
         if (machine.platform, python) == (local.platform, PYTHON_VERSION):
             return installed_libraries(needed)
         print_error(f"downloading wheels for Python {python} on {machine.platform}")

@@ -11,7 +11,7 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.project.actions import name_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import CONFIG_NAME, project_folder
-from preflight.warnings import WarningPolicy
+from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import with_name
 from preflight_tui.command.shared.error_output import annotation, problem_json
 from preflight_tui.command.shared.flags import (
@@ -74,7 +74,7 @@ def _validate_project(args: Namespace) -> dict[str, object]:
     project = find_project(args.playbook)
     if project.watch_problems:
         raise ConfigError(project.watch_problems)
-    policy = WarningPolicy(project.warning_levels).ignoring(args.ignore_warning)
+    policy = project.warning_policy.ignoring(args.ignore_warning)
     warnings = policy.sift(project.warnings)
     _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}
@@ -93,7 +93,7 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
     if playbook.empty_reason:
         result = f"nothing to do: {playbook.empty_reason}"
         if args.strict:  # a run warns about it
-            warnings.append(Problem(result, file=str(playbook.path)))
+            warnings.append(Warn.NOTHING_TO_DO.about(Problem(result, file=str(playbook.path))))
     warnings = prepared.warning_policy.sift(warnings)
     _report(f"{playbook.path}: {result}", warnings, args)
     return {
@@ -106,7 +106,7 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
     }
 
 
-def _report(result: str, warnings: list[Problem], args: Namespace) -> None:
+def _report(result: str, warnings: list[NamedWarning], args: Namespace) -> None:
     """Print a file's warnings and result. With ``--strict``, raise the warnings as errors."""
     warnings = [with_name(warning) for warning in warnings]
     if args.strict and warnings:

@@ -2,8 +2,8 @@
 
 import pytest
 
-from preflight.interfaces.target import WarningNotice
 from preflight.targets.windows.target import write_filter_warnings
+from preflight.warnings import NamedWarning
 from tests.support.windows.targets import open_target, shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
@@ -14,8 +14,8 @@ async def test_warns_on_connecting(machine):
     machine["write_filter"] = {"enabled": True, "protected": True}
     async with open_target(machine, "local") as target:
         (warning,) = target.notices
-    assert isinstance(warning, WarningNotice)
-    assert "changes to C: on kiosk" in warning
+    assert isinstance(warning, NamedWarning)
+    assert "changes to C: on kiosk" in warning.text
 
 
 @pytest.mark.parametrize("state", [{"enabled": True}, {"protected": True}])
@@ -27,4 +27,4 @@ async def test_inactive_filter_causes_no_warning(shared_target, machine, state):
 async def test_warns_if_the_state_is_unknown(shared_target, machine):
     machine["write_filter"] = {"denied": True}
     (warning,) = await write_filter_warnings(shared_target, "kiosk")
-    assert "access denied" in warning
+    assert "access denied" in warning.text

@@ -22,7 +22,7 @@ from typing import NamedTuple, cast
 from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
-from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.errors import ConfigError, PreflightError
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import texts_in, texts_with_paths
@@ -45,6 +45,7 @@ from preflight.project.templating.scope import Scope, has_template
 from preflight.project.templating.secret_names import secret_names
 from preflight.sources.digests import ListFolder
 from preflight.system import packed
+from preflight.warnings import NamedWarning, Warn
 
 Selection = tuple[Path, frozenset[str]]
 """A source, and the exclude patterns that it is bundled with."""
@@ -91,7 +92,7 @@ class Dependencies:
         self.selections: set[Selection] = set()
         self.templates: dict[Path, str] = {}
         self.secrets: set[str] = set()
-        self.warnings: list[Problem] = []
+        self.warnings: list[NamedWarning] = []
         self._vars = plan.vars
         self._playbook = playbook
         self._start = start
@@ -184,8 +185,8 @@ class Dependencies:
         gets_full_path = len(keys) == 1 and PATH_PARAM.match(keys[0])
 
         def warn(message: str) -> None:
-            if gets_full_path and task.problem(message) not in self.warnings:
-                self.warnings.append(task.problem(message))
+            if gets_full_path:
+                self._warn(task, message)
 
         paths = {lookup.find(name, warn)}
         if bundled_name(name):  # it may be meant on the target
@@ -210,7 +211,7 @@ class Dependencies:
         names_files = any(has_template(task.params[name]) for name in required)
         if isinstance(items, list) and rendered.depends_on_target and names_files:
             message = "for_each depends on the target: the bundle has only the files known now"
-            self.warnings.append(task.problem(message))
+            self._warn(task, message)
         return self._renderer.item_scopes(task, cast("object", items))
 
     def _required_names(self, task: TaskSpec, param: str, scope: Scope) -> list[str]:
@@ -223,7 +224,7 @@ class Dependencies:
                 hint = "use only variables, facts.os.family and facts.os.arch in the file name"
                 self._reject(task, scope, f"{message}: {hint}", strict=True)
                 return []
-            self.warnings.append(task.problem(f"{message}: the bundle has only {rendered.value}"))
+            self._warn(task, f"{message}: the bundle has only {rendered.value}")
         if rendered.error:
             self._reject(task, scope, f"cannot render {param}: {rendered.error.message}")
             return []
@@ -270,7 +271,12 @@ class Dependencies:
             return
         if not task.tolerates_failure and (strict or not runs.depends_on_target):
             raise ConfigError([task.problem(message)])
-        self.warnings.append(task.problem(f"{message}; the task will fail if it runs"))
+        self._warn(task, f"{message}; the task will fail if it runs")
+
+    def _warn(self, task: TaskSpec, text: str) -> None:
+        warning = task.warning(Warn.BUNDLE_INCOMPLETE.saying(text))
+        if warning not in self.warnings:
+            self.warnings.append(warning)
 
     def _optional_names(self, task: TaskSpec, value: object, scope: Scope) -> Iterator[str]:
         """Yield the texts in a param's value that could be relative paths."""

@@ -36,6 +36,7 @@ from preflight.plugins.own_files import own_files
 from preflight.plugins.pins import pin_mismatch
 from preflight.plugins.requirements import bundle_python_problem, has_dependencies, install_for
 from preflight.project.settings import Settings
+from preflight.warnings import NamedWarning, Warn
 
 _LIBRARIES = "_packages"
 _WHEEL_TAG = re.compile(
@@ -89,7 +90,7 @@ async def stage_plugin(
     python: str,
     scratch: Path,
     settings: Settings,
-    warn: Callable[[Problem], None],
+    warn: Callable[[NamedWarning], None],
 ) -> StagedPlugin:
     """Copy a plugin for a platform and start the copy if possible. Raises :class:`ConfigError`."""
     build = _choose_build(plugin, machine)
@@ -112,7 +113,7 @@ async def stage_plugin(
             )
             _make_reproducible(folder / _LIBRARIES)
         elif problem := bundle_python_problem(build.path, python):
-            warn(Problem(problem))
+            warn(Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(problem))
         unknown = _copy_own_files(build.path, folder)
         path = (folder if any(folder.iterdir()) else folder.parent) / build.path.name
         shutil.copyfile(build.path, path)
@@ -121,7 +122,9 @@ async def stage_plugin(
         raise ConfigError(f"cannot bundle plugin {plugin.name}: {exc}") from exc
     if unknown and not has_packages:
         message = f"plugin {plugin.name} imports {', '.join(sorted(unknown))}, which is not bundled"
-        warn(Problem(f"{message}: declare it in a '# /// script' block"))
+        warn(
+            Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(f"{message}: declare it in a '# /// script' block")
+        )
     is_compiled, compiled_for = _wheel_requirements(folder / _LIBRARIES)
     if is_compiled and f"{machine.os}-{machine.arch}" not in PLATFORM_FOLDERS:
         raise ConfigError(
@@ -154,7 +157,11 @@ async def stage_plugin(
             hint = f"files that it does not import belong in {PREFIX}{plugin.name}{FILES_SUFFIX}"
             message = f"cannot bundle plugin {plugin.name}: its staged copy fails: {obstacle}"
             raise ConfigError([Problem(message), Problem(hint)])
-    warn(Problem(f"could not start plugin {plugin.name} for {machine.platform} here: {obstacle}"))
+    warn(
+        Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(
+            f"could not start plugin {plugin.name} for {machine.platform} here: {obstacle}"
+        )
+    )
     return StagedPlugin(module, root)
 
 

@@ -26,7 +26,7 @@ from preflight.bundles.manifest import (
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
 from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
-from preflight.errors import ConfigError, Problem
+from preflight.errors import ConfigError
 from preflight.events.masking.names import is_plaintext_password
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
@@ -39,6 +39,7 @@ from preflight.secrets.hosts import without_credentials
 from preflight.secrets.usage import secret_files
 from preflight.secrets.vault import Vault
 from preflight.sources.digests import BUNDLED_LINKS
+from preflight.warnings import NamedWarning, Warn
 
 _PARTIAL_FILE = re.compile(
     r"\.(.+-(windows|linux|darwin)(-\w+)?\.zip|preflight\.pyz|apply\.cmd)\.\d+"
@@ -58,7 +59,7 @@ class StageConfig(msgspec.Struct, frozen=True, kw_only=True):
     vault: Vault
     plaintext_secrets: bool
     sign: Sign | None
-    warn: Callable[[Problem], None]
+    warn: Callable[[NamedWarning], None]
 
 
 def bundle_name(playbook: str, machine: Machine) -> str:
@@ -161,7 +162,7 @@ def _templates(
     yield from (Text(text, file=True) for text in dependencies.templates.values())
 
 
-def _plaintext_warnings(plan: BundledPlan) -> Iterator[Problem]:
+def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
     values: list[object] = [plan.vars, plan.plugins]
     for task in (*plan.tasks, *plan.health):
         values += [task.params, task.become, task.for_each]
@@ -169,7 +170,9 @@ def _plaintext_warnings(plan: BundledPlan) -> Iterator[Problem]:
     for keys, text in texts_with_paths((), values):
         if is_plaintext_password(keys[-1], text):
             hint = "run preflight secret encrypt NAME, and write secret:NAME"
-            yield Problem(f"the bundle contains the value of {keys[-1]!r} in plain text: {hint}")
+            yield Warn.PLAINTEXT_PASSWORD.saying(
+                f"the bundle contains the value of {keys[-1]!r} in plain text: {hint}"
+            )
 
 
 def _secrets(

@@ -11,11 +11,12 @@ from preflight.doctor.modules import try_modules
 from preflight.doctor.operations import PAUSE_S, Operations
 from preflight.doctor.report import Report, Status
 from preflight.errors import PreflightError
-from preflight.interfaces.target import Target, WarningNotice
+from preflight.interfaces.target import Target
 from preflight.modules.support.by_runtime import WINDOWS
 from preflight.project.inventory.hosts import Host
 from preflight.targets import make_target
 from preflight.targets.connect_steps import observe_steps
+from preflight.warnings import NamedWarning
 
 _STEP_TIMEOUT_S = 60.0
 
@@ -95,9 +96,10 @@ async def connect(report: Report, stack: AsyncExitStack) -> Target | None:
     finally:
         notices = target.notices if target else ()
         for notice in notices:
-            report.add(
-                "notice", "warning" if isinstance(notice, WarningNotice) else "ok", str(notice)
-            )
+            if isinstance(notice, NamedWarning):
+                report.add("notice", "warning", notice.labelled)
+            else:
+                report.add("notice", "ok", notice)
 
 
 def _probe(host: Host) -> AbstractAsyncContextManager[None]:

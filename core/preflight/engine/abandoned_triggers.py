@@ -9,6 +9,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, read_state, read_target_name
+from preflight.warnings import NamedWarning, Warn
 
 
 def abandoned_triggers(
@@ -19,7 +20,7 @@ def abandoned_triggers(
     current: str,
     inventory: Collection[str],
     targets: Collection[str],
-) -> Iterator[str]:
+) -> Iterator[NamedWarning]:
     """Yield a warning for handlers that are due under a playbook or target name that is gone.
 
     Playbook names are relative to ``root``. This run applies the playbook ``current``, which in a
@@ -36,6 +37,9 @@ def abandoned_triggers(
                 if due := read_state(path, read_target_name(path), digests).due:
                     missing = f"playbook {playbook}" if is_known else "that target"
                     yield (
-                        f"on_change tasks are still due on {target} ({', '.join(due)}), but "
-                        f"{missing} was not found: apply it under its old name, or delete {path}"
+                        Warn.ON_CHANGE_NOT_RUN.saying(
+                            f"on_change tasks are still due on {target} ({', '.join(due)}), but "
+                            f"{missing} was not found: apply it under its old name, or delete "
+                            f"{path}"
+                        )
                     )

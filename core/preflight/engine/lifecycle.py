@@ -34,7 +34,8 @@ from preflight.engine.run_config import (
     plugin_digests,
     task_definitions,
 )
-from preflight.errors import ConfigError, Problem
+from preflight.engine.validation import validate_only_errors
+from preflight.errors import ConfigError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
 from preflight.history.target_history import summarize_runs
@@ -63,7 +64,6 @@ from preflight.run.rollout.planning import (
     going_on_without,
     left_behind,
     rollout_warnings,
-    untested_handlers,
 )
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.state.digests import Digests, ensure_key, random_key
@@ -81,9 +81,8 @@ from preflight.secrets.whole_playbook import (
 )
 from preflight.system.atomic import atomic_write
 from preflight.system.open_files import connections_that_fit
-from preflight.validation.template_files import template_files
-from preflight.validation.variables import undefined_vars
-from preflight.warnings import NamedWarning
+from preflight.validation.variables import undefined_on_some
+from preflight.warnings import NamedWarning, Warn, script_warning
 
 if TYPE_CHECKING:
     from preflight.engine.workers.pool import WorkerPool
@@ -135,7 +134,7 @@ class Engine:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
         self._identity = vault.keys_text  # set only if the tasks of this run need the key
-        self._warnings: list[Problem | str] = []
+        self._warnings: list[NamedWarning] = []
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)
         self._secrets: list[str] = []  # those that the vault does not know
         not_masked = mask_playbook_secrets(
@@ -160,18 +159,16 @@ class Engine:
 
         self._warnings += prepared.warnings()
         if not request.dry_run:  # a target may get its turn only much later
-            files = template_files(prepared.playbook)
-            self._warnings += undefined_vars(prepared.playbook, self._plans, files=files)
+            self._warnings += undefined_on_some(prepared.playbook, self._plans)
+        self._warnings += validate_only_errors(prepared)
         if not_masked:
-            self._warnings.append(not_masked)
+            self._warnings.append(Warn.SECRET_UNREADABLE.saying(not_masked))
         if prepared.playbook.empty_reason:
-            self._warnings.append(f"nothing to do: {prepared.playbook.empty_reason}")
-        if self._rollout is not None:
-            self._warnings += rollout_warnings(
-                self._rollout,
-                has_health=any(plan.health for plan in self._plans),
+            self._warnings.append(
+                Warn.NOTHING_TO_DO.saying(f"nothing to do: {prepared.playbook.empty_reason}")
             )
-            self._warnings += untested_handlers(self._plans)
+        if self._rollout is not None:
+            self._warnings += rollout_warnings(self._rollout)
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
         elif self._rollout_of_apply is None:
@@ -180,13 +177,17 @@ class Engine:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():
             self._warnings.append(
-                f"run {earlier} has already applied this review, so its commands may run again: "
-                "to finish a failed run, use retry"
+                Warn.REVIEW_ALREADY_APPLIED.saying(
+                    f"run {earlier} has already applied this review, so its commands may run "
+                    "again: to finish a failed run, use retry"
+                )
             )
         if missing := self._missing_approved_targets():
             self._warnings.append(
-                f"the changes approved for {', '.join(missing)} are not applied: "
-                "no longer among the playbook's targets"
+                Warn.TARGET_LEFT_OUT.saying(
+                    f"the changes approved for {', '.join(missing)} are not applied: "
+                    "no longer among the playbook's targets"
+                )
             )
 
         if not request.bundle:
@@ -227,12 +228,14 @@ class Engine:
         try:
             return encrypt_review_key(self._config.review_keys[0], self._prepared.vault)
         except ConfigError as exc:
-            self.warn_at_start(f"other recipients cannot apply this review: {exc}")
+            self.warn_at_start(
+                Warn.SECRET_UNREADABLE.saying(f"other recipients cannot apply this review: {exc}")
+            )
             return ""
 
     def warn_at_start(self, message: NamedWarning | str) -> None:
-        """Add a warning to those with which :meth:`run` begins."""
-        self._warnings.append(message)
+        """Add a warning to those with which :meth:`run` begins. Plain text is a script's."""
+        self._warnings.append(script_warning(message) if isinstance(message, str) else message)
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
@@ -301,7 +304,9 @@ class Engine:
         except OSError as exc:
             key, key_problem = random_key(), f"{paths.folder}: {exc.strerror or exc}"
             if not read_only:
-                self._warnings.append(f"cannot save the state: {key_problem}")
+                self._warnings.append(
+                    Warn.STATE_NOT_KEPT.saying(f"cannot save the state: {key_problem}")
+                )
         self._warnings += abandoned_triggers(
             paths,
             Digests(key),
@@ -430,10 +435,11 @@ class Engine:
     async def _settle_warnings(self) -> None:
         """Complete the warnings of the start. Raises :class:`ConfigError` if any is an error."""
         suffix = "; waiting for it to finish" if self._request.if_busy == "wait" else ""
-        self._warnings += [f"{other}{suffix}" for other in self._other_runs]
+        self._warnings += [
+            Warn.TARGET_BUSY.saying(f"{other}{suffix}") for other in self._other_runs
+        ]
         await self._warn_of_edits_before_a_retry()
-        found = [Problem(each) if isinstance(each, str) else each for each in self._warnings]
-        self._warnings = [*self._prepared.warning_policy.sift(found)]
+        self._warnings = self._prepared.warning_policy.sift(self._warnings)
 
     async def _warn_of_edits_before_a_retry(self) -> None:
         """Warn if a retry only catches up, but with other content than the passed targets got."""
@@ -479,7 +485,7 @@ class Engine:
             cancel_grace=settings.cancel_grace,
             retry_of=request.retry.run_id if request.retry is not None else "",
             plugin_folders=prepared.discovery.listings(last_failure),
-            warnings=[w if isinstance(w, NamedWarning) else str(w) for w in self._warnings],
+            warnings=self._warnings,
             rollout=self._rollout,
             halted_changes=partial(halted_changes, prepared, self._config.bases),
             rollout_of_apply=self._rollout_of_apply,

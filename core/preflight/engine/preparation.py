@@ -65,7 +65,6 @@ from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
-from preflight.validation.ambiguous_or import ambiguous_ors
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.silent_mistakes import silent_mistakes
@@ -74,15 +73,14 @@ from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
     guarded_ansible_vars,
     hidden_vars,
-    joined_overrides,
-    misspelt_inventory_names,
     misspelt_vars,
     misused_versions,
     overridden_import_vars,
     shadowed_vars,
     undefined_in_conditions,
+    unknown_groups,
 )
-from preflight.warnings import WarningPolicy
+from preflight.warnings import NamedWarning, Warn, WarningPolicy
 
 T = TypeVar("T")
 
@@ -106,7 +104,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     reboot_journal: Path | None = None  # set for a bundle; see Builtin.in_bundle
     verify_folder: VerifyFolder | None = None  # set for a bundle
     single_target: bool = True
-    retry_warnings: list[Problem] = []
+    request_warnings: list[NamedWarning] = []
 
     @property
     def settings(self) -> Settings:
@@ -118,7 +116,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     @property
     def warning_policy(self) -> WarningPolicy:
         """What the project decides about warnings, unless the request ignores them."""
-        return WarningPolicy(self.project.warning_levels).ignoring(self.request.ignored_warnings)
+        return self.project.warning_policy.ignoring(self.request.ignored_warnings)
 
     @property
     def playbook_name(self) -> str:
@@ -184,13 +182,17 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         }
         return self._to_resume([*others])
 
-    def dropped_waves(self) -> list[str]:
+    def dropped_waves(self) -> list[NamedWarning]:
         """Warn that an apply without waves would follow a rollout that stopped."""
         if self.request.bundle or self.request.health != "auto" or len(self.plans) < 2:
             return []
         names = first_few(sorted(self._to_resume([plan.host.name for plan in self.plans])), 3)
         advice = "without --waves and --soak, an apply changes all targets at once"
-        return [f"the last rollout stopped at {names}: {advice}"] if names else []
+        return (
+            [Warn.ROLLOUT_STOPPED.saying(f"the last rollout stopped at {names}: {advice}")]
+            if names
+            else []
+        )
 
     def stopped_rollout_flags(self) -> RolloutOptions:
         """Return the flags of a rollout that stopped, which the next apply should keep."""
@@ -208,21 +210,19 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             past_applies(self.project.folder, self.playbook.path, files), targets
         )
 
-    def warnings(self) -> list[Problem]:
+    def warnings(self) -> list[NamedWarning]:
         """Return the warnings about the project and playbook, before the policy is applied."""
         overrides = _overrides(self.request)
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
         warnings += overridden_import_vars(self.playbook, self.plans)
-        warnings += joined_overrides(self.request.overrides)
         warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
-        warnings += ambiguous_ors(self.playbook, self.plans)
-        warnings += silent_mistakes(self.playbook, self.project, self.plans)
+        warnings += silent_mistakes(self.playbook, self.plans)
         warnings += shadowed_vars(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
-            warnings += misspelt_inventory_names(self.playbook, self.project)
+            warnings += unknown_groups(self.playbook, self.project)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
         warnings += unexpanded_paths(self.plans)
@@ -230,7 +230,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )
-        return [*self.project.warnings, *self.retry_warnings, *warnings, *lint_warnings]
+        return [*self.project.warnings, *self.request_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings
@@ -316,10 +316,10 @@ def try_prepare(
     for plugin in discovery.plugins:
         _log.debug("found plugin %s at %s", plugin.name, plugin.path)
 
-    retry_warnings: list[Problem] = []
+    request_warnings: list[NamedWarning] = []
     if request.retry is not None and not problems:
         narrow = partial(_narrow_to_retry, plans, request.retry)
-        plans, retry_warnings = _attempt(problems, narrow) or ([], [])
+        plans, request_warnings = _attempt(problems, narrow) or ([], [])
 
     vault = Vault(
         project.secrets,
@@ -336,7 +336,7 @@ def try_prepare(
         plans=plans,
         vault=vault,
         single_target=len(hosts) == 1,
-        retry_warnings=retry_warnings,
+        request_warnings=request_warnings,
     )
     _attempt(problems, partial(prepared.plan_rollout, with_history=False))
     return prepared, problems
@@ -375,7 +375,7 @@ def _plugins_to_fetch(playbook: Playbook, discovery: Discovery) -> list[str]:
 
 def _narrow_to_retry(
     plans: list[TargetPlan], retry: Retry
-) -> tuple[list[TargetPlan], list[Problem]]:
+) -> tuple[list[TargetPlan], list[NamedWarning]]:
     """Return what a retry has left to do, and its warnings. Raises :class:`ConfigError`."""
     selected = {plan.host.name for plan in plans}
     remaining, warnings = keep_run_targets(plan_retry(plans, retry), selected, retry)

@@ -43,6 +43,7 @@ from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.open_files import connections_that_fit
 from preflight.targets import make_target
+from preflight.warnings import NamedWarning
 
 
 def find_plugins(search: PluginSearch, *, project: Path | None = None) -> Discovery:
@@ -196,7 +197,7 @@ def resolve_hosts_for_sudo(
     project: Project,
     selectors: Sequence[str],
     ask: Ask,
-    warn: Callable[[str], None],
+    warn: Callable[[NamedWarning], None],
     secret_vars: Mapping[str, str] | None = None,
 ) -> list[Host]:
     """Like :func:`resolve_hosts`, and also give each host its sudo password."""

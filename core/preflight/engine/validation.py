@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
 from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.project.parsing.source import read_source
+from preflight.project.nested import as_dict, as_list
+from preflight.project.parsing.source import Source, read_source
+from preflight.project.playbook.raw import split_names
 from preflight.project.root import CONFIG_NAME
-from preflight.validation.lint import duplicate_addresses, misnamed_address_vars, misread_values
+from preflight.validation.lint import duplicate_addresses, misread_values
 from preflight.validation.secrets import (
     invalid_recipients,
     plaintext_passwords,
@@ -25,6 +29,9 @@ from preflight.validation.tasks import (
 )
 from preflight.validation.template_files import template_files, template_problems
 from preflight.validation.variables import undefined_vars
+from preflight.warnings import NamedWarning, Warn
+
+_TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
 
 
 def blocking_errors(prepared: Prepared) -> list[Problem]:
@@ -74,40 +81,81 @@ def all_errors(prepared: Prepared) -> list[Problem]:
     return [*invalid, *unsupported, *keys, *secrets]
 
 
-def all_warnings(prepared: Prepared) -> list[Problem]:
+def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     """Return all warnings, including those that only ``validate`` reports."""
-    _, secret_warnings = validate_secrets(prepared.plans, prepared.vault, prepared.playbook)
-    tasks = prepared.playbook.tasks
+    finders = _VALIDATE_ONLY.values()
+    return [*prepared.warnings(), *(warning for find in finders for warning in find(prepared))]
+
+
+def validate_only_errors(prepared: Prepared) -> list[NamedWarning]:
+    """Of the warnings that only ``validate`` reports, return those that must stop a run."""
+    if prepared.request.bundle:  # it lacks the project's files
+        return []
+    is_error = prepared.warning_policy.is_error
+    finders = [find for name, find in _VALIDATE_ONLY.items() if is_error(name)]
+    return [warning for find in finders for warning in find(prepared)]
+
+
+def _in_sources(
+    find: Callable[[Source], Iterable[NamedWarning]], prepared: Prepared
+) -> Iterator[NamedWarning]:
+    """Yield the warnings about the YAML files, without those that the task around them ignores."""
     config = prepared.project.folder / CONFIG_NAME
+    tasks = prepared.playbook.tasks
     files = dict.fromkeys([prepared.playbook.path, *(task.file for task in tasks), config])
     sources = [read_source(path) for path in files if path.is_file()]
-    sources += prepared.project.sources
-    misread = (problem for source in sources for problem in misread_values(source))
-    hosts = [plan.host for plan in prepared.plans]
-    host_warnings = [*duplicate_addresses(hosts), *misnamed_address_vars(hosts)]
-    recipient_warnings = [
-        *invalid_recipients(prepared.vault),
-        *recipient_mismatches(prepared.vault),
-    ]
-    playbook_warnings = [*prepared.warnings(), *misread, *plaintext_passwords(sources)]
-    return [
-        *secret_warnings,
-        *recipient_warnings,
-        *playbook_warnings,
-        *source_warnings(prepared.playbook, prepared.discovery, prepared.plans),
-        *host_warnings,
-        *_unvalidated_plugins(prepared),
-    ]
+    for source in (*sources, *prepared.project.sources):
+        for warning in find(source):
+            if warning.name not in _ignored_at(source, warning.pointer):
+                yield warning
 
 
-def _unvalidated_plugins(prepared: Prepared) -> Iterator[Problem]:
+def _ignored_at(source: Source, pointer: str) -> list[str]:
+    if (found := _TASK_POINTER.match(pointer)) is None:
+        return []
+    tasks = as_list(as_dict(source.data).get(found[1]))[int(found[2]) :]
+    return split_names(as_dict(tasks[0]).get("ignore_warnings")) if tasks else []
+
+
+def _unreadable_key(prepared: Prepared) -> list[NamedWarning]:
+    return validate_secrets(prepared.plans, prepared.vault, prepared.playbook)[1]
+
+
+def _wrong_recipients(prepared: Prepared) -> list[NamedWarning]:
+    return [*invalid_recipients(prepared.vault), *recipient_mismatches(prepared.vault)]
+
+
+def _missing_sources(prepared: Prepared) -> Iterator[NamedWarning]:
+    for problem in source_warnings(prepared.playbook, prepared.discovery, prepared.plans):
+        yield prepared.playbook.as_warning(Warn.MISSING_SOURCE, problem)
+
+
+def _duplicate_addresses(prepared: Prepared) -> Iterator[NamedWarning]:
+    return duplicate_addresses(plan.host for plan in prepared.plans)
+
+
+def _unvalidated_plugins(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield a warning for each plugin whose schema is not cached yet, as in a fresh CI job."""
     descriptors = DescriptorCache()
     for name in dict.fromkeys(task.module for task in prepared.playbook.tasks):
         plugin = prepared.discovery.get(name)
         if plugin is not None and not plugin.problem and descriptors.get(plugin) is None:
             message = f"the params of {name} were not validated: run plugin list once to load them"
-            yield Problem(message, file=str(prepared.playbook.path))
+            yield Warn.PARAMS_NOT_VALIDATED.about(
+                Problem(message, file=str(prepared.playbook.path))
+            )
+
+
+# These take too long, or matter too little, to look for before every run.
+_VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
+    Warn.SECRET_UNREADABLE: _unreadable_key,
+    Warn.WRONG_RECIPIENTS: _wrong_recipients,
+    Warn.MISREAD_VALUE: partial(_in_sources, misread_values),
+    Warn.PLAINTEXT_PASSWORD: partial(_in_sources, lambda source: plaintext_passwords([source])),
+    Warn.MISSING_SOURCE: _missing_sources,
+    Warn.DUPLICATE_ADDRESS: _duplicate_addresses,
+    Warn.PARAMS_NOT_VALIDATED: _unvalidated_plugins,
+}
 
 
 def param_errors(prepared: Prepared, *, conditional_sources: bool = False) -> list[Problem]:

@@ -19,6 +19,7 @@ from preflight.records.last_seen import LastSeenRecorder
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.open_files import connections_that_fit
 from preflight.text import format_bytes
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_GROWTH_BYTES = 1024 * 1024
 """How far a copy follows a growing file. A log may grow faster than the line can carry it."""
@@ -30,7 +31,7 @@ class Fetched(msgspec.Struct):
     target: str
     files: list[str] = []
     errors: list[str] = []
-    warnings: list[str] = []
+    warnings: list[NamedWarning] = []
     listed_bytes: int = 0
     received_bytes: int = 0
     is_done: bool = False
@@ -88,8 +89,10 @@ class Fetch:
                 files |= {file.path: file for file in listing.files}
                 sparse |= {file.path: file for file in listing.sparse}
         result.warnings += [
-            f"{path} is left out, as it is a sparse file of {format_bytes(file.size)}: "
-            "name it to fetch it"
+            Warn.FETCH_INCOMPLETE.saying(
+                f"{path} is left out, as it is a sparse file of {format_bytes(file.size)}: "
+                "name it to fetch it"
+            )
             for path, file in sparse.items()
             if path not in files
         ]
@@ -114,7 +117,11 @@ class Fetch:
                 await target.get_file(file.path, into=sink, become=become)
             except _OutgrownError:
                 size = format_bytes(stream.tell())
-                result.warnings.append(f"{file.path} keeps growing: the copy has its first {size}")
+                result.warnings.append(
+                    Warn.FETCH_INCOMPLETE.saying(
+                        f"{file.path} keeps growing: the copy has its first {size}"
+                    )
+                )
 
 
 class _OutgrownError(TargetError):

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from types import TracebackType
-from typing import Protocol, runtime_checkable
+from typing import Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
 from preflight.events import Stream, TargetInfo
+from preflight.warnings import NamedWarning
 
 OnLine = Callable[[Stream, str], None]
 
@@ -129,8 +130,8 @@ class Sink(Protocol):
         ...
 
 
-class WarningNotice(str):
-    """A notice that needs the operator's attention, shown as a warning."""
+Notice: TypeAlias = str | NamedWarning
+"""What the operator should know about a connection."""
 
 
 class Machine(Protocol):
@@ -220,7 +221,7 @@ class Target(Machine, Protocol):
         ...
 
     @property
-    def notices(self) -> list[str]:
+    def notices(self) -> list[Notice]:
         """Notices about the connection, such as an insecure host key policy."""
         ...
 

@@ -15,6 +15,7 @@ import msgspec
 
 from preflight.errors import Reason
 from preflight.interfaces.target import Become, KillReport, OnKill
+from preflight.warnings import NamedWarning
 
 RESUME_BLOCK_BYTES = 64 * 1024
 """An upload resumes at a multiple of this size."""
@@ -116,7 +117,7 @@ class Meter:
         self.uploaded_bytes = 0
         self.is_preparing = False  # files are being read or built, so an idle line is no stall
         self._unconfirmed: tuple[Sequence[Part], int, int] | None = None
-        self.warnings: list[str] = []  # for the operator, once the transfer has succeeded
+        self.warnings: list[NamedWarning] = []  # for the operator, once the transfer has succeeded
         self._sent_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
 

@@ -28,6 +28,7 @@ from preflight.events import Basis, HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
 from preflight.notes.answers import Recalled, Standing
 from preflight.notes.storage import Due, Halt, Note, Run, read_note, write_note
+from preflight.warnings import NamedWarning, Warn
 
 T = TypeVar("T")
 
@@ -57,7 +58,9 @@ class NoteKeeper:
     """Reads the note again before each write and in the soak, as other runs may write it too."""
 
     def __init__(
-        self, settings: NoteSettings | None = None, warn: Callable[[str], None] = lambda _: None
+        self,
+        settings: NoteSettings | None = None,
+        warn: Callable[[NamedWarning], None] = lambda _: None,
     ) -> None:
         self._settings = settings or NoteSettings()
         self._warn = warn
@@ -83,8 +86,10 @@ class NoteKeeper:
             self._found = self._note
         if is_first and (others := self._runs_since_retried()):
             self._warn(
-                f"run {others[-1]} of another checkout has changed this target since the run that "
-                "you retry: this checkout may be out of date"
+                Warn.CHECKOUT_OUTDATED.saying(
+                    f"run {others[-1]} of another checkout has changed this target since the run "
+                    "that you retry: this checkout may be out of date"
+                )
             )
 
     @property

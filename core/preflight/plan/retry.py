@@ -14,6 +14,7 @@ from preflight.plan.planner import CompletedTask, TargetPlan
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import TaskSpec, actions_of
 from preflight.project.playbook.task_keys import slug
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_LISTED = 12
 
@@ -99,7 +100,7 @@ def _with_always_tasks(plan: TargetPlan, keys: set[str]) -> set[str]:
 
 def keep_run_targets(
     remaining: Sequence[TargetPlan], selected: Collection[str], retry: Retry
-) -> tuple[list[TargetPlan], list[Problem]]:
+) -> tuple[list[TargetPlan], list[NamedWarning]]:
     """Drop the plans of targets that are new since the run, unless a path names them.
 
     Also return warnings about them, and about unfinished targets that are no longer ``selected``.
@@ -111,23 +112,23 @@ def keep_run_targets(
     named = {path.partition("/")[0] for path in retry.paths}
     known = named | retry.targets.keys()
     plans = [plan for plan in remaining if plan.host.name in known]
-    warnings: list[Problem] = []
+    warnings: list[NamedWarning] = []
     if new := [plan.host.name for plan in remaining if plan.host.name not in known]:
         message = f"left out, as not part of run {retry.run_id}: use apply"
-        warnings.append(Problem(f"{_format_names(new)}: {message}"))
+        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{_format_names(new)}: {message}"))
     unfinished = (name for name, is_complete in retry.targets.items() if not is_complete)
     if lost := [name for name in unfinished if name not in selected and named & {"", name}]:
         message = (
             f"unfinished in run {retry.run_id}, but no longer among the playbook's targets: "
             "restore the inventory and targets, or use apply"
         )
-        warnings.append(Problem(f"{_format_names(lost)}: {message}"))
+        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{_format_names(lost)}: {message}"))
         if not plans or (new and set(lost).intersection(retry.unproven)):
             raise ConfigError(warnings)
     return plans, warnings
 
 
-def renamed_tasks(remaining: Sequence[TargetPlan], retry: Retry) -> list[Problem]:
+def renamed_tasks(remaining: Sequence[TargetPlan], retry: Retry) -> list[NamedWarning]:
     """Warn if completed tasks are gone and new ones will run, since they may be the same."""
     planned, gone, new = set(retry.planned), set[str](), set[str]()
     for plan in remaining:
@@ -141,7 +142,7 @@ def renamed_tasks(remaining: Sequence[TargetPlan], retry: Retry) -> list[Problem
         f"completed, but no longer in the playbook: {_format_names(sorted(gone))}; "
         f"new tasks run even if they were only renamed: {_format_names(sorted(new))}"
     )
-    return [Problem(message)]
+    return [Warn.RETRY_DIFFERS.saying(message)]
 
 
 def with_watched_targets(

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 VERSION = 7
 
@@ -59,7 +60,7 @@ class Format(NamedTuple):
             new_programs=version >= 7,
         )
 
-    def warnings(self) -> list[str]:
+    def warnings(self) -> list[NamedWarning]:
         """Return a warning if the format is too old to bind a whole task."""
         if self.whole_task:
             return []
@@ -71,8 +72,8 @@ class Format(NamedTuple):
 CURRENT = Format.of(VERSION)
 
 
-def not_covered(what: str) -> str:
-    return (
+def not_covered(what: str) -> NamedWarning:
+    return Warn.OLD_REVIEW.saying(
         f"this review was saved by an older version and does not cover {what}; "
         "run check --save again to cover them"
     )

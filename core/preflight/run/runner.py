@@ -62,7 +62,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     cancel_grace: float = 2.0
     retry_of: str = ""
     plugin_folders: list[PluginPlace] = []
-    warnings: list[NamedWarning | str] = []
+    warnings: list[NamedWarning] = []
     started_by: str = ""
     sources: list[TaskSource] = []
     plugin_digests: dict[str, str] = {}

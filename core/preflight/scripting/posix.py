@@ -9,6 +9,8 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 
+from preflight.warnings import NamedWarning, Warn
+
 
 def compact(script: str) -> str:
     """Return one of our scripts without the comment lines and indentation that only readers need.
@@ -245,13 +247,13 @@ def chmod_error(reason: str) -> str:
     return f"chmod failed: {reason}; on a disk without modes, such as FAT or SMB, leave out mode"
 
 
-def owner_warning(path: str, owner: str) -> str:
+def owner_warning(path: str, owner: str) -> NamedWarning:
     """Return the warning for a file that was replaced without its ``owner``."""
     problem = f"{path} belonged to {owner}, and only root could have kept that owner"
-    return f"{problem}: set become and owner to give it back"
+    return Warn.OWNER_NOT_KEPT.saying(f"{problem}: set become and owner to give it back")
 
 
-def access_warnings(path: str, stderr: bytes) -> list[str]:
+def access_warnings(path: str, stderr: bytes) -> list[NamedWarning]:
     """Return the warnings in the error output of a script that has replaced files at ``path``."""
     _, has_lost_owner, rest = stderr.decode("utf-8", "replace").partition(_LOST_OWNER)
     return [owner_warning(path, rest.partition("\n")[0])] if has_lost_owner else []

@@ -18,12 +18,13 @@ from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
 from preflight.secrets.hosts import SecretLookup
+from preflight.warnings import NamedWarning, Warn
 
 
 class SudoPasswords:
     """Reads the passwords of one command. ``warn`` receives each distinct failure once."""
 
-    def __init__(self, find: SecretLookup, warn: Callable[[str], None]) -> None:
+    def __init__(self, find: SecretLookup, warn: Callable[[NamedWarning], None]) -> None:
         self._find = find
         self._warn = warn
         self._failures: set[str] = set()
@@ -39,7 +40,11 @@ class SudoPasswords:
         except (ConfigError, PreflightError) as exc:
             if str(exc) not in self._failures:
                 self._failures.add(str(exc))
-                self._warn(f"{PASSWORD_VARIABLE} cannot be read, so sudo gets no password: {exc}")
+                self._warn(
+                    Warn.SECRET_UNREADABLE.saying(
+                        f"{PASSWORD_VARIABLE} cannot be read, so sudo gets no password: {exc}"
+                    )
+                )
             return host
         debug_log.hide(password)
         return replace(host, sudo_password=password)

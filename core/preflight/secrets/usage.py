@@ -20,6 +20,7 @@ from preflight.project.templating.scope import SECRET_NAME, Scope
 from preflight.project.templating.secret_names import secret_names
 from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
+from preflight.warnings import NamedWarning, Warn
 
 _SECRET_WORD = "secret"
 _DRIVE = re.compile(r"[A-Za-z]:|\\\\")
@@ -83,7 +84,7 @@ def used_names(
 
 def world_readable_warnings(
     plans: Iterable[TargetPlan], entries: Collection[str], playbook: Playbook
-) -> list[Problem]:
+) -> list[NamedWarning]:
     """Report tasks that write a secret to a file without setting its mode.
 
     Windows is exempt: files inherit their directory's permissions, and ``mode`` is rejected.
@@ -105,7 +106,11 @@ def world_readable_warnings(
                 exposed.append(task)
                 remaining.remove(task)
     return [
-        task.problem(_WORLD_READABLE + ("" if task.module == "file" else _LINE_HINT) + hint)
+        task.warning(
+            Warn.READABLE_SECRET.saying(
+                _WORLD_READABLE + ("" if task.module == "file" else _LINE_HINT) + hint
+            )
+        )
         for task in exposed
     ]
 

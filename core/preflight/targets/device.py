@@ -6,7 +6,7 @@ from typing import NoReturn
 
 from preflight.errors import Reason, TargetError
 from preflight.events import TargetInfo
-from preflight.interfaces.target import NO_SHELL, Account
+from preflight.interfaces.target import NO_SHELL, Account, Notice
 from preflight.project.inventory.hosts import Host
 from preflight.project.templating.references import KNOWN_KEYS
 from preflight.targets.connect_steps import begin_step
@@ -22,7 +22,7 @@ class DeviceTarget:
         self.endpoint = host.address, host.port
         self.info = TargetInfo(name="device", runtime_kind=NO_SHELL)
         self.account = Account()
-        self.notices: list[str] = []
+        self.notices: list[Notice] = []
         self._timeout_s = host.timeout or CONNECT_S
 
     async def __aenter__(self) -> DeviceTarget:

@@ -5,16 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from preflight.errors import Problem
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions import BUILTIN_PREFIX
 from preflight.project.parsing.text_file import UNEXPANDED
+from preflight.warnings import NamedWarning, Warn
 
 _PATH_INPUTS = ("dest", "folder", "command", "git_path")
 
 
-def unexpanded_paths(plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+def unexpanded_paths(plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Check each use of an action, with the variables of the first target that has it."""
     seen: set[str] = set()
     for plan in {id(plan.tasks): plan for plan in reversed(plans)}.values():
@@ -29,4 +29,8 @@ def unexpanded_paths(plans: Sequence[TargetPlan]) -> Iterator[Problem]:
                 if name == "command" and str(path).startswith("%"):  # Windows' launcher expands it
                     continue
                 if found := re.match(f"~|{UNEXPANDED}", str(path)):
-                    yield action.problem(f"{name}: {found[0]} is not expanded: write the full path")
+                    yield action.warning(
+                        Warn.UNEXPANDED_PATH.saying(
+                            f"{name}: {found[0]} is not expanded: write the full path"
+                        )
+                    )

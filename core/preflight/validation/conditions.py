@@ -155,19 +155,13 @@ def guarded_names(text: Text) -> set[str]:
     return set(optional_names(_tree(text)))
 
 
-def compared_names(text: Text) -> Iterator[tuple[str, str]]:
-    """Yield ``("group", name)`` and ``("host", name)`` for each test of the target's identity."""
+def tested_groups(text: Text) -> Iterator[str]:
+    """Yield the name in each test such as ``'lobby' in target.groups``."""
     for node in _tree(text).find_all(nodes.Compare):
-        left, right, is_in = node.expr, node.ops[0].expr, node.ops[0].op in ("in", "notin")
-        if is_in and lookup_path(right) == ("target", "groups"):
-            kind, values = "group", [left]
-        elif lookup_path(left) != ("target", "name"):
-            continue
-        elif is_in and isinstance(right, nodes.List | nodes.Tuple):
-            kind, values = "host", right.items
-        else:
-            kind, values = "host", [right] if node.ops[0].op in ("eq", "ne") else []
-        yield from ((kind, str(item.value)) for item in values if isinstance(item, nodes.Const))
+        test = node.ops[0]
+        is_about_groups = lookup_path(test.expr) == ("target", "groups")
+        if test.op in ("in", "notin") and is_about_groups and isinstance(node.expr, nodes.Const):
+            yield str(node.expr.value)
 
 
 def version_mistakes(text: Text) -> Iterator[str]:
@@ -189,21 +183,10 @@ def misspelt_optional_facts(text: Text) -> Iterator[str]:
         yield from (message for message in unknown_facts(node) if "did you mean" in message)
 
 
-def optional_vars(text: Text) -> set[tuple[str, ...]]:
-    """Return the variables that have a default, or are tested for being defined."""
-    return _variables(text, _optional_values(text))
-
-
 def multiplied_vars(text: Text) -> set[tuple[str, ...]]:
     """Return the variables that are operands of ``*``."""
     products = _tree(text).find_all(nodes.Mul)
     return _variables(text, (side for node in products for side in (node.left, node.right)))
-
-
-def json_vars(text: Text) -> set[tuple[str, ...]]:
-    """Return the variables that are written as JSON without a conversion."""
-    filters = _tree(text).find_all(nodes.Filter)
-    return _variables(text, (f.node for f in filters if f.name in ("tojson", "to_nice_json")))
 
 
 def joined_vars(text: Text) -> set[tuple[str, ...]]:

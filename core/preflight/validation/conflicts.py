@@ -19,6 +19,7 @@ from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.scope import has_template
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_ITEMS = 1000  # compared per loop
 
@@ -27,7 +28,7 @@ class Conflicts(NamedTuple):
     """The conflicts that destroy something, and those that only change it on every run."""
 
     errors: list[Problem]
-    warnings: list[Problem]
+    warnings: list[NamedWarning]
 
 
 class _Earlier(NamedTuple):
@@ -47,8 +48,10 @@ def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Con
         for task, is_error, message in _conflicts(group, plugins):
             if task.key not in reported:
                 reported.add(task.key)
-                problems = conflicts.errors if is_error else conflicts.warnings
-                problems.append(task.problem(message))
+                if is_error:
+                    conflicts.errors.append(task.problem(message))
+                else:
+                    conflicts.warnings.append(task.warning(Warn.CONFLICTING_TASKS.saying(message)))
     return conflicts
 
 

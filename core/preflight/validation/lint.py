@@ -7,15 +7,15 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 import yaml
 
-from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import PROCESSORS, Host
-from preflight.project.nested import KeyPath, as_dict, as_list, texts_in
+from preflight.project.nested import KeyPath, as_dict, texts_in
 from preflight.project.parsing.source import PLAIN, Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import BACKSLASH_HINT
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.templating.scope import REFERENCE
+from preflight.warnings import NamedWarning, Warn
 
 # "C:\temp" and "\\nas\films" in double quotes, where \t is a tab and \f a form feed.
 _ESCAPED = r"[\x07-\x09\x0b-\x0d\x1b\x85\xa0\u2028\u2029]"
@@ -25,12 +25,7 @@ _LOST_BACKSLASH = re.compile(
 )
 _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s)")
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
-_ADDRESS_NAME = re.compile(
-    r"(ip|host|ansible_host|((ip|host)[ _-]?)?add?r(esse?|ess)?)", re.IGNORECASE
-)
-_ADDRESS = re.compile(r"\d{1,3}(\.\d{1,3}){3}")
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
-_SETTING = re.compile(r"\s*([\w.-]+\s*=.*|\[.*\]|)")
 _CURLY_QUOTED = re.compile("[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]")
 _FACT_VALUES = {
     "family": ("windows", "linux", "darwin", "unknown"),
@@ -42,49 +37,50 @@ _ACCOUNT_VARIABLE = re.compile(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
     r"(HOME|USER|LOGNAME|USERNAME|USERPROFILE|APPDATA|LOCALAPPDATA)\b"
 )
-_LONE_VARIABLE = re.compile(r"\{\{\s*(?:vars\.)?(\w+)\s*\}\}")
-_SPECIAL_TAGS = {
-    "never": "this task runs by default: write when: wanted | default(false), and -e wanted=true",
-    "always": "--tags skips this task: give it the tags with which it must run",
-}
 _PROCESSORS = PROCESSORS | {"i686": "386", "i386": "386"}
 
 
 def lint_playbook(
     playbook: Playbook, *, own_facts: Collection[str], secrets: Collection[str]
-) -> Iterator[Problem]:
+) -> Iterator[NamedWarning]:
     """Yield a playbook's warnings, given the names of the project's custom facts and secrets."""
-    yield from _special_tags(playbook)
+    yield from _never_tags(playbook)
     modules = {task.key: task.module for task in playbook.tasks}
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
-        yield from map(step.problem, dict.fromkeys(_condition_warnings(step, modules)))
-        yield from map(step.problem, dict.fromkeys(_step_warnings(step, own_facts)))
+        yield from map(step.warning, dict.fromkeys(_condition_warnings(step, modules)))
+        yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
         if secrets:
-            yield from map(step.problem, _literal_secrets(_argument_texts(step), secrets))
+            yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
     if secrets:
-        for message in _literal_secrets(texts_in(playbook.vars), secrets):
-            yield Problem(f"vars: {message}", file=str(playbook.path))
+        for warning in _literal_secrets(texts_in(playbook.vars), secrets):
+            yield playbook.warning(warning, "vars")
     for name, value in playbook.vars.items():
-        for message in _lost_backslashes(value):
-            yield Problem(f"vars.{name}: {message}", file=str(playbook.path))
+        for warning in _lost_backslashes(value):
+            yield playbook.warning(warning, f"vars.{name}")
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
-        yield from map(task.problem, _lost_backslashes([task.params, *inputs]))
-        yield from map(task.problem, _nested_items(task, playbook.vars))
-        yield from map(task.problem, _login_environment(task))
+        yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
+        yield from map(task.warning, _login_environment(task))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
-            yield from map(task.warning, lint(task))
+            for each in lint(task):
+                yield task.warning(Warn.FROM_SCRIPT.saying(each) if isinstance(each, str) else each)
 
 
-def _special_tags(playbook: Playbook) -> Iterator[Problem]:
-    """Warn about the first use of each tag that has a special meaning in Ansible."""
-    steps = (*actions_of(playbook.tasks), *playbook.tasks)
-    for tag, advice in _SPECIAL_TAGS.items():
-        if step := next((step for step in steps if tag in step.tags), None):
-            yield step.problem(f"unlike in Ansible, {tag!r} is an ordinary tag, so {advice}")
+def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:
+    """Warn about the tag with which Ansible keeps a task, often a dangerous one, from running."""
+    warning = Warn.NEVER_TAG.saying(
+        "unlike in Ansible, 'never' is an ordinary tag, so this task runs by default: "
+        "write when: wanted | default(false), and -e wanted=true"
+    )
+    for step in (*actions_of(playbook.tasks), *playbook.tasks):
+        is_inherited = any("never" in action.tags for action in step.actions)
+        if "never" in step.tags and not is_inherited:
+            yield step.warning(warning)
 
 
-def _condition_warnings(step: TaskSpec | Action, modules: Mapping[str, str]) -> Iterator[str]:
+def _condition_warnings(
+    step: TaskSpec | Action, modules: Mapping[str, str]
+) -> Iterator[NamedWarning]:
     conditions = [step.when] if isinstance(step.when, str) else []
     names: tuple[str, ...] = ()
     results: dict[str, str] = {}
@@ -96,22 +92,11 @@ def _condition_warnings(step: TaskSpec | Action, modules: Mapping[str, str]) -> 
     for condition in conditions:
         from preflight.validation.conditions import always_true, unknown_fields
 
-        yield from always_true(condition, names, results)
-        yield from unknown_fields(condition, names, results)
+        yield from map(Warn.CONSTANT_CONDITION.saying, always_true(condition, names, results))
+        yield from map(Warn.UNDEFINED_NAME.saying, unknown_fields(condition, names, results))
 
 
-def _nested_items(task: TaskSpec, variables: Mapping[str, object]) -> Iterator[str]:
-    """Warn about a list among plain items, which Ansible's ``with_items`` would flatten."""
-    items = [
-        variables.get(name[1], []) if (name := _LONE_VARIABLE.fullmatch(str(item))) else item
-        for item in as_list(task.for_each)
-    ]
-    has_list = any(as_list(item) for item in items)
-    if has_list and any(isinstance(item, str) and "{{" not in item for item in items):
-        yield "a list inside for_each is one item: join lists as in for_each: '{{ a + b }}'"
-
-
-def _login_environment(task: TaskSpec) -> Iterator[str]:
+def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:
     """Warn about ``env.HOME`` and its like in a task that runs as another ordinary account."""
     if "share" in (task.become or {}):
         return
@@ -122,9 +107,11 @@ def _login_environment(task: TaskSpec) -> Iterator[str]:
     templates = " ".join(template for text in texts for template in _TEMPLATE.findall(text))
     for name in dict.fromkeys(_ACCOUNT_VARIABLE.findall(templates)):
         yield (
-            f"env.{name} belongs to the login account, not to the become user {user}: write that "
-            f"user's value out, or let a script read ${name} ($env:{name} in PowerShell); "
-            "if you mean the login's, put it into a variable"
+            Warn.LOGIN_ENVIRONMENT.saying(
+                f"env.{name} belongs to the login account, not to the become user {user}: write "
+                f"that user's value out, or let a script read ${name} ($env:{name} in PowerShell); "
+                "if you mean the login's, put it into a variable"
+            )
         )
 
 
@@ -133,23 +120,25 @@ def _argument_texts(step: TaskSpec | Action) -> list[str]:
     return texts_in([step.params, step.for_each] if is_task else step.inputs.given)
 
 
-def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Iterator[str]:
+def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about undefined custom facts, single braces and comparisons that never hold."""
     arguments = _argument_texts(step)
     for text in (step.name, str(step.when), *arguments):
         for name in _OWN_FACT.findall(text):
             if name not in own_facts:
                 hint = did_you_mean(name, own_facts) or ": add it under 'facts' in preflight.yml"
-                yield f"facts.own.{name} is not defined{hint}"
+                yield Warn.UNDEFINED_NAME.saying(f"facts.own.{name} is not defined{hint}")
     for text in arguments:
         for expression in _ONE_BRACE.findall(text):
-            yield f"{{{expression}}} is not a template: write {{{{ {expression} }}}}"
+            yield Warn.TEMPLATE_NOT_RENDERED.saying(
+                f"{{{expression}}} is not a template: write {{{{ {expression} }}}}"
+            )
     for fact, _, value in _COMPARED.findall(str(step.when)):
         if hint := _fact_value_hint(fact, value):
-            yield f"facts.os.{fact} is never {value!r}{hint}"
+            yield Warn.CONSTANT_CONDITION.saying(f"facts.os.{fact} is never {value!r}{hint}")
 
 
-def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[str]:
+def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about secret references inside longer text, as in ``password=secret:db``."""
     if not (texts := [text for text in texts if REFERENCE in text.lower()]):
         return
@@ -158,13 +147,15 @@ def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[s
     literal = (name for text in texts for name in pattern.findall(text) if text != REFERENCE + name)
     for name in dict.fromkeys(literal):
         hint = f"write {{{{ secret('{name}') }}}}"
-        yield f"secret:{name} is literal text unless it is the whole value: {hint}"
+        yield Warn.SECRET_AS_TEXT.saying(
+            f"secret:{name} is literal text unless it is the whole value: {hint}"
+        )
 
 
-def _lost_backslashes(value: object) -> Iterator[str]:
+def _lost_backslashes(value: object) -> Iterator[NamedWarning]:
     """Warn about the first Windows path whose backslashes YAML treated as escapes."""
     if path := next(filter(_LOST_BACKSLASH.search, texts_in(value)), ""):
-        yield f"{path!r} has lost its backslashes: {BACKSLASH_HINT}"
+        yield Warn.LOST_BACKSLASHES.saying(f"{path!r} has lost its backslashes: {BACKSLASH_HINT}")
 
 
 def _fact_value_hint(fact: str, value: str) -> str:
@@ -179,7 +170,7 @@ def _fact_value_hint(fact: str, value: str) -> str:
     return ""
 
 
-def duplicate_addresses(hosts: Iterable[Host]) -> Iterator[Problem]:
+def duplicate_addresses(hosts: Iterable[Host]) -> Iterator[NamedWarning]:
     """Warn about targets that share an endpoint, usually because a line was copied."""
     by_endpoint: dict[tuple[object, ...], list[str]] = {}
     for host in hosts:
@@ -189,32 +180,19 @@ def duplicate_addresses(hosts: Iterable[Host]) -> Iterator[Problem]:
             by_endpoint.setdefault(key, []).append(host.name)
     for (address, *_), names in by_endpoint.items():
         if len(names) > 1:
-            yield Problem(
+            yield Warn.DUPLICATE_ADDRESS.saying(
                 f"{', '.join(names[:5])} have the same address, {address}: check for a typo"
             )
-
-
-def misnamed_address_vars(hosts: Iterable[Host]) -> Iterator[Problem]:
-    """Warn about targets whose address ended up in a variable, such as a CSV column "IP"."""
-    by_variable: dict[str, list[str]] = {}
-    for host in hosts:
-        if host.transport != "local" and host.address in ("", host.name):
-            for name, value in host.vars.items():
-                if _ADDRESS_NAME.fullmatch(name) and _ADDRESS.fullmatch(str(value)):
-                    by_variable.setdefault(name, []).append(host.name)
-    for name, targets in by_variable.items():
-        message = f"the variable {name!r} is not used for connecting: rename it to 'address'"
-        yield Problem(f"{', '.join(targets[:5])}: {message}")
 
 
 def _is_loopback(address: str) -> bool:
     return address.startswith("127.") or address in ("localhost", "::1")
 
 
-def misread_values(source: Source) -> Iterator[Problem]:
+def misread_values(source: Source) -> Iterator[NamedWarning]:
     """Warn about values that YAML parses differently than the author probably intended.
 
-    These are ``#ff0000`` (a comment), text in curly quotes, and config lines folded by ``>``.
+    These are ``#ff0000`` (a comment) and text in curly quotes.
     """
     pending: list[tuple[yaml.Node | None, KeyPath]] = [(source.root, ())]
     while pending:
@@ -224,12 +202,10 @@ def misread_values(source: Source) -> Iterator[Problem]:
         elif isinstance(node, yaml.SequenceNode):
             pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
         elif node is not None and _CURLY_QUOTED.fullmatch(node.value) and node.tag == PLAIN:
-            yield source.problem("curly quotes become part of the value: use straight quotes", path)
-        elif isinstance(node, yaml.ScalarNode) and node.style == ">":
-            lines = source.lines[node.start_mark.line + 1 : node.end_mark.line]
-            if len(lines) > 1 and all(map(_SETTING.fullmatch, lines)):
-                yield source.problem("> joins these lines into one: write | to keep them", path)
+            yield Warn.MISREAD_VALUE.about(
+                source.problem("curly quotes become part of the value: use straight quotes", path)
+            )
         elif isinstance(node, yaml.ScalarNode) and not node.value:
             problem = source.problem("", path)
             if problem.message:
-                yield problem
+                yield Warn.MISREAD_VALUE.about(problem)

@@ -17,6 +17,7 @@ from preflight.project.templating.scope import REFERENCE
 from preflight.secrets.identities import normalize_age
 from preflight.secrets.usage import used_names
 from preflight.secrets.vault import Vault
+from preflight.warnings import NamedWarning, Warn
 
 _STANZA = b"-> "
 _GREASE = b"-grease"  # dummy stanzas that age adds to keep parsers tolerant
@@ -24,7 +25,7 @@ _GREASE = b"-grease"  # dummy stanzas that age adds to keep parsers tolerant
 
 def validate_secrets(
     plans: Sequence[TargetPlan], vault: Vault, playbook: Playbook
-) -> tuple[list[Problem], list[Problem]]:
+) -> tuple[list[Problem], list[NamedWarning]]:
     """Return the errors and warnings about the secrets that ``plans`` use.
 
     This never prompts, so a key with a passphrase is not tried.
@@ -49,20 +50,20 @@ def validate_secrets(
     return [*errors, *failures], warnings
 
 
-def plaintext_passwords(sources: Iterable[Source]) -> list[Problem]:
+def plaintext_passwords(sources: Iterable[Source]) -> list[NamedWarning]:
     """Report values in playbooks and ``preflight.yml`` that look like plain-text passwords."""
     message = "looks like a plain-text password: run preflight secret encrypt NAME, use secret:NAME"
     return [
-        source.problem(message, keys)
+        Warn.PLAINTEXT_PASSWORD.about(source.problem(message, keys))
         for source in sources
         for keys, text in texts_with_paths((), source.data)
-        if keys and keys[0] != "secrets" and is_plaintext_password(keys[-1], text)
+        if keys and keys[0] not in ("secrets", "warnings") and is_plaintext_password(keys[-1], text)
     ]
 
 
 def _try_decrypt(
     names: Sequence[str], vault: Vault, source: Source
-) -> tuple[list[Problem], list[Problem]]:
+) -> tuple[list[Problem], list[NamedWarning]]:
     """Return the decryption errors, and a warning if the key cannot be loaded."""
     if not vault.has_identity:  # as in the CI job of a pull request
         return [], []
@@ -74,7 +75,9 @@ def _try_decrypt(
         return [], []  # the key needs a passphrase
     except PreflightError as exc:
         message = f"decryption was not checked: {exc.message}"
-        return [], [source.problem(message, ("secrets", "identity"))] if names else []
+        return [], [
+            Warn.SECRET_UNREADABLE.about(source.problem(message, ("secrets", "identity")))
+        ] if names else []
     for name in names:
         try:
             unattended.read(name)
@@ -112,7 +115,7 @@ def _config_of(folder: Path) -> Source:
     return read_source(path) if path.is_file() else Source(str(path), None, None)
 
 
-def invalid_recipients(vault: Vault) -> list[Problem]:
+def invalid_recipients(vault: Vault) -> list[NamedWarning]:
     """Report the recipients for which nothing can be encrypted, such as a key that was cut off."""
     from preflight.secrets.store import parse_recipients  # deferred: a run does not need the store
 
@@ -120,11 +123,14 @@ def invalid_recipients(vault: Vault) -> list[Problem]:
         parse_recipients(vault.recipients)
     except ConfigError as exc:
         source = _config_of(vault.folder)
-        return [source.problem(each.message, ("secrets", "recipients")) for each in exc.problems]
+        return [
+            Warn.WRONG_RECIPIENTS.about(source.problem(each.message, ("secrets", "recipients")))
+            for each in exc.problems
+        ]
     return []
 
 
-def recipient_mismatches(vault: Vault) -> Iterator[Problem]:
+def recipient_mismatches(vault: Vault) -> Iterator[NamedWarning]:
     """Report secrets whose number of recipients differs from the project's.
 
     This happens after a Git merge: a secret created on a branch has that branch's recipients.
@@ -141,7 +147,9 @@ def recipient_mismatches(vault: Vault) -> Iterator[Problem]:
             keys = "1 key" if count == 1 else f"{count} keys"
             message = f"the secret {name!r} is encrypted for {keys}, but the project lists"
             hint = f"{expected}: run preflight secret rekey {name}"
-            yield Problem(f"{message} {hint}", file=str(vault.folder / CONFIG_NAME))
+            yield Warn.WRONG_RECIPIENTS.about(
+                Problem(f"{message} {hint}", file=str(vault.folder / CONFIG_NAME))
+            )
 
 
 def _count_recipients(data: bytes) -> int:

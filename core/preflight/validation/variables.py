@@ -31,6 +31,7 @@ from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import value_at
 from preflight.validation.template_files import TemplateFile, template_files
+from preflight.warnings import NamedWarning, Warn
 
 _MISSING = object()
 _ANSIBLE_NAME = re.compile("|".join(VARIABLE_HINTS))
@@ -41,7 +42,7 @@ _MEANINGS = {
     "facts": "what the target reports",
     "target": "the inventory entry",
 }
-_IDENTITY = re.compile(r"target\W+(?:name|groups)")
+_GROUPS = re.compile(r"target\W+groups")
 
 
 def undefined_vars(
@@ -96,7 +97,13 @@ def undefined_vars(
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
 
 
-def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[Problem]:
+def undefined_on_some(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+    """Warn before an apply about the variables for whose lack some targets will fail."""
+    problems = undefined_vars(playbook, plans, files=template_files(playbook))
+    return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
+
+
+def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
     """Warn about names that no target defines, in the parts of conditions that may be skipped.
 
     In ``use_proxy and proxy_host``, the second name may be missing on purpose. So there is no
@@ -104,7 +111,7 @@ def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> 
     """
     if playbook.is_partial or not plans:
         return []
-    problems: dict[tuple[str, str], Problem] = {}  # an action's condition is reported only once
+    problems: dict[tuple[str, str], NamedWarning] = {}  # an action's condition counts only once
     task_lists = {id(plan.tasks): plan.all_tasks for plan in plans}  # most targets share one
     for task in {task.key: task for tasks in task_lists.values() for task in tasks}.values():
         for condition, name in _undefined_operands(task, plans):
@@ -114,7 +121,9 @@ def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> 
             if hint or any(_may_evaluate(condition, task, plan) for plan in plans):
                 hint = hint or _quoting_hint(condition, name) or ": add it to vars"
                 message = f"vars.{name} is not defined, but a condition reads it{hint}"
-                problems.setdefault((condition, name), task.problem(message))
+                warning = task.warning(Warn.UNDEFINED_NAME.saying(message))
+                if not warning.is_waived:
+                    problems.setdefault((condition, name), warning)
     return list(problems.values())
 
 
@@ -153,7 +162,7 @@ def _may_evaluate(condition: str, task: TaskSpec, plan: TargetPlan) -> bool:
     return False
 
 
-def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Warn about Ansible's own variables where a default or a condition hides their absence."""
     files = template_files(playbook)
     registered = {task.register for task in playbook.tasks}
@@ -171,31 +180,15 @@ def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Ite
             texts.append(Text(file.text, file.names, file=True))
         for name in unset(texts):
             if not any(path[:1] == (name,) for path in _needed(task, files)):  # else an error
-                yield task.problem(f"{name} is only defined in Ansible: {VARIABLE_HINTS[name]}")
+                yield task.warning(_ansible_variable(name))
     for text in texts_in(playbook.vars):
         for name in unset([Text(text)]):
             if not any(path[:1] == (name,) for path in required_vars(text)):
-                message = f"vars: {name} is only defined in Ansible: {VARIABLE_HINTS[name]}"
-                yield Problem(message, file=str(playbook.path))
+                yield playbook.warning(_ansible_variable(name), "vars")
 
 
-def hidden_typos(
-    path: tuple[str, ...], playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
-) -> Iterator[str]:
-    """Warn if a variable always takes its fallback, because its value has a misspelt name."""
-    templated = [plan for plan in plans if has_template(value_at(plan.vars, path))]
-    names = {name for plan in templated for name in _undefined(plan.vars, frozenset([path]))}
-    for name in sorted(names):
-        steps = tuple(name.split("."))
-        if any(steps[0] in (task.register, *_local_names(task)) for task in playbook.tasks):
-            continue
-        scopes = (merge_vars(project, host, playbook.vars, ()) for host in project.hosts)
-        if any(_value(scope, steps) is not _MISSING for scope in scopes):
-            continue
-        # In `url: "{{ my_url }}"`, the resemblance to the variable itself is no typo.
-        others = as_dict(value_at(templated[0].vars, steps[:-1])).keys() - {path[-1]}
-        if hint := did_you_mean(steps[-1], sorted(others)):
-            yield f"{'.'.join(path)} counts as undefined, because vars.{name} is not defined{hint}"
+def _ansible_variable(name: str) -> NamedWarning:
+    return Warn.UNDEFINED_NAME.saying(f"{name} is only defined in Ansible: {VARIABLE_HINTS[name]}")
 
 
 def _local_names(step: TaskSpec | Action) -> Iterator[str]:
@@ -290,7 +283,7 @@ def _value(tree: object, path: tuple[str, ...]) -> object:
 
 def misspelt_vars(
     playbook: Playbook, project: Project, plans: Iterable[TargetPlan], overrides: Sequence[str]
-) -> list[Problem]:
+) -> list[NamedWarning]:
     """Warn about unused ``-e`` variables whose name resembles a defined one.
 
     Other unused variables are fine: a script may pass the same ones to several playbooks.
@@ -299,7 +292,7 @@ def misspelt_vars(
     if not names:
         return []
     if "vars" in names:
-        return [Problem("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
+        return [Warn.UNUSED_OVERRIDE.saying("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
     defined: dict[str, object] = {"site": ""}  # read by --cluster
     for plan in plans:
         defined |= merge_vars(project, plan.host, playbook.vars, ())
@@ -308,20 +301,15 @@ def misspelt_vars(
     texts = TaskTexts(playbook)
     all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
     return [
-        Problem(f"var {name!r}: not used by this playbook{hint}")
+        Warn.UNUSED_OVERRIDE.saying(f"var {name!r}: not used by this playbook{hint}")
         for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
         if (hint := did_you_mean(name, defined))
     ]
 
 
-def joined_overrides(overrides: Sequence[str]) -> Iterator[Problem]:
-    """Warn about ``-e 'a=1 b=2'``, which sets two variables in Ansible."""
-    for text in overrides:
-        if match := re.fullmatch(r"([\w.]+)=[^\s=]*(?: +[A-Za-z_]\w*=\S*)+", text):
-            yield Problem(f"-e {match[1]}=… sets only one variable: give each its own -e")
-
-
-def overridden_import_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+def overridden_import_vars(
+    playbook: Playbook, plans: Sequence[TargetPlan]
+) -> Iterator[NamedWarning]:
     """Warn where two imports each set and use a variable, and the later value reaches both."""
     imports = [file for file in playbook.files[:-1] if file.vars]
     if len(imports) < 2:
@@ -345,12 +333,14 @@ def overridden_import_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> I
                     reported.add((first.path, name))
                     message = f"vars.{name}: the value in {later.path.name} wins here too"
                     hint = "rename one, or set it in the importing playbook"
-                    yield Problem(f"{message}: {hint}", file=str(first.path))
+                    yield Warn.HIDDEN_VARIABLE.about(
+                        Problem(f"{message}: {hint}", file=str(first.path))
+                    )
 
 
 def hidden_vars(
     playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
-) -> Iterator[Problem]:
+) -> Iterator[NamedWarning]:
     """Warn where an input's default wins over a variable of the same name and another value.
 
     A variable of the playbook itself counts only if nothing else uses it.
@@ -373,9 +363,11 @@ def hidden_vars(
                 hidden = f"the playbook's variable {name!r}"
             else:
                 continue
-            yield action.problem(
-                f"the default of the input {name!r} hides {hidden}: to use it, add "
-                f"{_passing(name, default)} under 'with'; to keep the default, set it there"
+            yield action.warning(
+                Warn.HIDDEN_VARIABLE.saying(
+                    f"the default of the input {name!r} hides {hidden}: to use it, add "
+                    f"{_passing(name, default)} under 'with'; to keep the default, set it there"
+                )
             )
 
 
@@ -409,7 +401,7 @@ def _passing(name: str, default: object) -> str:
     return f"{name}: '{{{{ {quoted} }}}}'"
 
 
-def shadowed_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+def shadowed_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Warn where a built-in name is read like the variable of that name, which it hides."""
     fields: dict[str, set[str]] = {}
     for plan in plans:
@@ -427,42 +419,36 @@ def shadowed_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[P
         paths = {path for text in texts for path in lookups(text)}
         for name in sorted(fields):
             if any(path[0] == name and fields[name].issuperset(path[1:2]) for path in paths):
-                yield task.problem(
-                    f"{name} is {_MEANINGS[name]}: write vars.{name} for your variable"
+                yield task.warning(
+                    Warn.HIDDEN_VARIABLE.saying(
+                        f"{name} is {_MEANINGS[name]}: write vars.{name} for your variable"
+                    )
                 )
 
 
-def misspelt_inventory_names(playbook: Playbook, project: Project) -> Iterator[Problem]:
-    """Warn about comparisons with a group or host that does not exist, but resembles one.
+def unknown_groups(playbook: Playbook, project: Project) -> Iterator[NamedWarning]:
+    """Warn about tests for a group that does not exist.
 
-    Any other unknown group counts too, except in actions, which may serve several inventories.
+    An action may serve several inventories, so there the name must also resemble that of a group.
     """
-    known = {"group": set(project.groups), "host": {host.name for host in project.hosts}}
-    seen: set[Text] = set()
     for task in playbook.tasks:
-        for text in texts_of(task):
-            if not _IDENTITY.search(text.text) or text in seen:
-                continue
-            seen.add(text)
-            from preflight.validation.conditions import compared_names
+        for text in (text for text in texts_of(task) if _GROUPS.search(text.text)):
+            from preflight.validation.conditions import tested_groups
 
-            for kind, name in compared_names(text):
-                if name in known[kind]:
-                    continue
-                hint = did_you_mean(name, sorted(known[kind]))
-                if not hint and kind == "group" and name != "all" and task.action is None:
+            for name in (name for name in tested_groups(text) if name not in project.groups):
+                hint = did_you_mean(name, sorted(project.groups))
+                if not hint and name != "all" and task.action is None:
                     hint = ": correct the name, or add it to the inventory's groups"
                 if hint:
-                    yield task.problem(f"the inventory has no {kind} {name!r}{hint}")
+                    message = f"the inventory has no group {name!r}{hint}"
+                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message))
 
 
-def misused_versions(playbook: Playbook) -> Iterator[Problem]:
+def misused_versions(playbook: Playbook) -> Iterator[NamedWarning]:
     """Warn about ``version`` tests that would fail, or compare with the wrong version."""
-    seen: set[Text] = set()
     for task in playbook.tasks:
-        for text in texts_of(task):
-            if "version(" in text.text and text not in seen:
-                from preflight.validation.conditions import version_mistakes
+        for text in (text for text in texts_of(task) if "version(" in text.text):
+            from preflight.validation.conditions import version_mistakes
 
-                seen.add(text)
-                yield from map(task.problem, version_mistakes(text))
+            for message in version_mistakes(text):
+                yield task.warning(Warn.WRONG_VERSION_TEST.saying(message))

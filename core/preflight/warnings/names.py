@@ -18,12 +18,67 @@ class Warn(StrEnum):
     """
 
     # The project and the inventory
+    ANSIBLE_SETTING_LOST = auto()
+    ANSIBLE_VAULT = auto()
+    DUPLICATE_ADDRESS = auto()
+    HOST_LEFT_OUT = auto()
+    HOST_NAMED_LIKE_GROUP = auto()
+    INVALID_WATCH_SETTING = auto()
+    MISREAD_VALUE = auto()
+    TEMPLATE_NOT_RENDERED = auto()
+    TOTALS_ROW = auto()
+    VARS_FILE_IGNORED = auto()
 
     # Playbooks and templates
+    CONFLICTING_TASKS = auto()
+    CONSTANT_CONDITION = auto()
+    HIDDEN_VARIABLE = auto()
+    LOGIN_ENVIRONMENT = auto()
+    LOST_BACKSLASHES = auto()
+    MISSING_SOURCE = auto()
+    NEVER_TAG = auto()
+    NOTHING_TO_DO = auto()
+    PARAMS_NOT_VALIDATED = auto()
+    UNDEFINED_NAME = auto()
+    UNEXPANDED_PATH = auto()
+    UNKNOWN_GROUP = auto()
+    UNUSED_OVERRIDE = auto()
+    VALUE_IS_TEXT = auto()
+    WRONG_VERSION_TEST = auto()
 
     # Secrets and security
+    HOST_KEY_NOT_SAVED = auto()
+    HOST_NOT_VERIFIED = auto()
+    PLAINTEXT_PASSWORD = auto()
+    READABLE_SECRET = auto()
+    SECRET_AS_TEXT = auto()
+    SECRET_UNREADABLE = auto()
+    WRONG_RECIPIENTS = auto()
 
     # Runs
+    BUNDLE_INCOMPLETE = auto()
+    BUNDLED_PLUGIN_MAY_FAIL = auto()
+    CHANGES_NOT_KEPT = auto()
+    CHECKOUT_OUTDATED = auto()
+    CLUSTER_WORKER_MISSING = auto()
+    CUSTOM_FACT_FAILED = auto()
+    EARLIER_RESULT_DIFFERS = auto()
+    EMPTY_TAGS = auto()
+    EMPTY_WAVE = auto()
+    ENGINE_FOR_ONE_PLATFORM = auto()
+    FETCH_INCOMPLETE = auto()
+    OLD_REVIEW = auto()
+    ON_CHANGE_NOT_RUN = auto()
+    OWNER_NOT_KEPT = auto()
+    RETRY_DIFFERS = auto()
+    REVIEW_ALREADY_APPLIED = auto()
+    ROLLOUT_STOPPED = auto()
+    STATE_NOT_KEPT = auto()
+    STDIN_NOT_READ = auto()
+    TARGET_BUSY = auto()
+    TARGET_LEFT_OUT = auto()
+    TASK_REMOVED = auto()
+    UNLISTED_DELETION = auto()
 
     # Files and folders
     INLINE_TEMPLATE_TAG = auto()
@@ -119,10 +174,8 @@ def named_text(text: str, name: str) -> str:
     return f"{text} [{name}]" if name else text
 
 
-def with_name(warning: Problem) -> Problem:
+def with_name(warning: NamedWarning) -> NamedWarning:
     """Return a warning whose message ends with its name."""
-    if not isinstance(warning, NamedWarning):
-        return warning
     return warning.with_text(named_text(warning.text, warning.name))
 
 
@@ -137,6 +190,6 @@ def script_warning(line: str) -> NamedWarning:
 def _task_prefix(tasks: Sequence[str]) -> str:
     if not tasks:
         return ""
-    names = ", ".join(map(repr, tasks[:_MAX_TASK_NAMES]))
-    more = f" and {len(tasks) - _MAX_TASK_NAMES} more" if len(tasks) > _MAX_TASK_NAMES else ""
-    return f"{'task' if len(tasks) == 1 else 'tasks'} {names}{more}: "
+    shown = list(dict.fromkeys(tasks))[:_MAX_TASK_NAMES]  # tasks may share a name
+    more = f" and {len(tasks) - len(shown)} more" if len(tasks) > len(shown) else ""
+    return f"{'task' if len(shown) == 1 else 'tasks'} {', '.join(map(repr, shown))}{more}: "

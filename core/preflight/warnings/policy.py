@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal, TypeAlias
 
 import msgspec
 
-from preflight.errors import ConfigError, Problem
+from preflight.errors import ConfigError
 from preflight.warnings.names import NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "error"]
@@ -28,33 +28,26 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     def is_error(self, name: str) -> bool:
         return self.levels.get(name) == "error"
 
-    def visible(self, warnings: Iterable[Problem]) -> list[Problem]:
+    def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, each once for all tasks that share it."""
-        merged: dict[object, Problem] = {}
-        for warning in warnings:
-            if not isinstance(warning, NamedWarning):
-                merged[str(warning)] = warning
-                continue
-            if warning.is_waived or self.is_ignored(warning.name):
-                continue
-            key = (warning.name, warning.text) if warning.tasks else warning
-            first = merged.setdefault(key, warning)
-            if isinstance(first, NamedWarning) and first is not warning:
-                tasks = list(dict.fromkeys([*first.tasks, *warning.tasks]))
-                merged[key] = NamedWarning(first.name, first.text, tasks=tasks).at(first)
-        return list(merged.values())
+        alike: dict[object, list[NamedWarning]] = {}
+        for warning in dict.fromkeys(warnings):
+            if not (warning.is_waived or self.is_ignored(warning.name)):
+                key = (warning.name, warning.text) if warning.tasks else warning
+                alike.setdefault(key, []).append(warning)
+        return [_merged(group) for group in alike.values()]
 
-    def sift(self, warnings: Iterable[Problem]) -> list[Problem]:
+    def sift(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Like :meth:`visible`, but raise :class:`ConfigError` with those that are errors."""
         visible = self.visible(warnings)
-        errors: list[Problem] = [
-            warning.with_text(error_text(warning.text, warning.name))
-            for warning in visible
-            if isinstance(warning, NamedWarning) and self.is_error(warning.name)
-        ]
-        if errors:
-            raise ConfigError(errors)
+        if errors := [warning for warning in visible if self.is_error(warning.name)]:
+            raise ConfigError([each.with_text(error_text(each.text, each.name)) for each in errors])
         return visible
+
+
+def _merged(group: Sequence[NamedWarning]) -> NamedWarning:
+    first, tasks = group[0], [task for warning in group for task in warning.tasks]
+    return NamedWarning(first.name, first.text, tasks=tasks).at(first)
 
 
 def error_text(text: str, name: str) -> str:

@@ -37,6 +37,6 @@ def project_with_inventory() -> Project:
     project = find_project(Path.cwd())
     if not project.has_inventory:
         raise ConfigError(no_inventory_message(project))
-    for warning in project.warnings:
-        print_error(plain(str(warning)))
+    for warning in project.warning_policy.visible(project.warnings):
+        print_error(plain(warning.labelled))
     return project

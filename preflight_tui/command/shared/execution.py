@@ -8,7 +8,7 @@ import gc
 import os
 import sys
 from argparse import Namespace
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -21,12 +21,13 @@ from preflight.events.bus import Sink
 from preflight.history.past_runs import project_runs, remember_run
 from preflight.records.run_folders import RECORD_NAME
 from preflight.request import Request
+from preflight.warnings import NamedWarning
 from preflight_tui.command.shared.event_output import sink_for
 from preflight_tui.command.shared.preparation import prepare_request
-from preflight_tui.command.shared.printing import print_error
+from preflight_tui.command.shared.printing import print_error, print_warning
 from preflight_tui.command.shared.prompts import launcher_channel
 from preflight_tui.command.shared.report.next_command import Invocation, typed
-from preflight_tui.command.shared.secret_vars import hiding_plain_secrets, warn_about_plain_secrets
+from preflight_tui.command.shared.secret_vars import hiding_plain_secrets, plain_secret_warnings
 from preflight_tui.command.shared.signals import abort, counted_signals
 from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
@@ -38,13 +39,23 @@ _CANCEL_DRAIN_S = 2.0  # time for stdout's reader to catch up after a cancel
 Observer = Callable[[Engine], None]
 
 
-def run_request(request: Request, args: Namespace, *, observer: Observer | None = None) -> int:
-    """Run a request and return its exit code. ``observer`` may add sinks before it starts."""
+def run_request(
+    request: Request,
+    args: Namespace,
+    *,
+    observer: Observer | None = None,
+    warnings: Sequence[NamedWarning] = (),
+) -> int:
+    """Run a request and return its exit code.
+
+    ``observer`` may add sinks before it starts. ``warnings`` are about the command line.
+    """
     gc.freeze()
     gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of a run's CPU time
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     prepared = prepare_request(request, args, fetch=True)
-    warn_about_plain_secrets(getattr(args, "var", []))
+    for warning in (*warnings, *plain_secret_warnings(getattr(args, "var", []))):
+        print_warning(prepared.warning_policy, warning)
 
     def on_start(folder: Path) -> None:
         nonlocal record

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-import sys
-from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError, Namespace
-from collections.abc import Callable
+from argparse import SUPPRESS, Action, ArgumentParser, ArgumentTypeError, Namespace
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -45,7 +44,12 @@ def add_playbook_flags(parser: ArgumentParser, *, nargs: str | None = None) -> N
     add_target_flag(parser, "only these targets and groups, comma-separated; repeatable")
     add_variable_flags(parser)
     add = partial(parser.add_argument, type=_comma_list, action="extend", default=[])
-    add("--tags", type=_tags, metavar="TAGS", help="only tasks with any of these tags; repeatable")
+    add(
+        "--tags",
+        action=_AddTags,
+        metavar="TAGS",
+        help="only tasks with any of these tags; repeatable",
+    )
     add("--skip-tags", metavar="TAGS", help="skip tasks with any of these tags; repeatable")
     add_plugin_flags(parser)
 
@@ -333,10 +337,19 @@ def _comma_list(text: str) -> list[str]:
     return [name.strip() for name in text.split(",") if name.strip()]
 
 
-def _tags(text: str) -> list[str]:
-    if not (tags := _comma_list(text)):  # perhaps a shell variable that is unset by mistake
-        print("warning: an empty --tags is ignored, and leaves out no task", file=sys.stderr)
-    return tags
+class _AddTags(Action):
+    """Like ``extend``, but notes an empty value: a shell variable may be unset by mistake."""
+
+    def __call__(
+        self,
+        parser: ArgumentParser,
+        namespace: Namespace,
+        values: Sequence[str] | None,
+        option_string: str | None = None,
+    ) -> None:
+        namespace.tags = [*namespace.tags, *(values or ())]
+        if not values:
+            namespace.has_empty_tags = True
 
 
 def _warning_names(text: str) -> list[str]:

@@ -15,6 +15,7 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions.remote import locate
 from preflight.request import Request, read_reviewed
+from preflight.warnings import Warn
 from preflight_tui.command.shared.fetching import make_fetcher
 from preflight_tui.command.shared.flags import bundle_path, rollout_options, settings
 from preflight_tui.command.shared.prompts import make_prompter
@@ -58,7 +59,7 @@ def prepare_request(
     if request.bundle:
         from preflight_tui.command.shared.bundle_run import prepare_bundle_run
 
-        return prepare_bundle_run(_with_flags(request, args), args)
+        return _with_flag_warnings(prepare_bundle_run(_with_flags(request, args), args), args)
     remotes = make_fetcher(args) if fetch else locate
     prepared, problems = try_prepare(
         _with_flags(request, args),
@@ -72,7 +73,14 @@ def prepare_request(
         if _is_review(path := request.playbook):
             raise ConfigError(f"{path} is a review, not a playbook: use apply --reviewed {path}")
         raise ConfigError(sort_problems(problems))
-    return prepared
+    return _with_flag_warnings(prepared, args)
+
+
+def _with_flag_warnings(prepared: Prepared, args: Namespace) -> Prepared:
+    if not getattr(args, "has_empty_tags", False):
+        return prepared
+    warning = Warn.EMPTY_TAGS.saying("an empty --tags is ignored, and leaves out no task")
+    return structs.replace(prepared, request_warnings=[*prepared.request_warnings, warning])
 
 
 def _is_review(path: Path) -> bool:

@@ -14,6 +14,7 @@ import msgspec
 
 from preflight.events import to_json
 from preflight.text import escape_controls
+from preflight.warnings import NamedWarning, WarningPolicy
 from preflight_tui.views.cells import abbreviate, cell_width, fit_width, padded
 from preflight_tui.views.sanitize import one_line, plain
 
@@ -84,8 +85,10 @@ def print_error(message: str) -> None:
     print(escape_controls(message), file=sys.stderr)
 
 
-def print_warning(message: str) -> None:
-    print_error(f"warning: {message}")
+def print_warning(policy: WarningPolicy, warning: NamedWarning) -> None:
+    """Print a warning outside a run. Raises :class:`ConfigError` if it is set to ``error``."""
+    if policy.sift([warning]):
+        print_error(f"warning: {warning.labelled}")
 
 
 def _fit(names: Sequence[str], rows: Sequence[Sequence[str]], max_width: int) -> list[list[str]]:

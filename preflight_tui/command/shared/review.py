@@ -15,6 +15,7 @@ from preflight.events import Event, RunFinished
 from preflight.events.bus import Sink
 from preflight.events.masking.credentials import has_credential
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
+from preflight.warnings import Warn
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import totals_text
 from preflight_tui.command.shared.task_names import TaskNames
@@ -83,8 +84,10 @@ class ReviewWriter:
             is_literal = bool(value) and not value.startswith(("secret:", "{{"))
             if is_literal and (has_credential(override) or _PASSWORD_NAME.search(name)):
                 engine.warn_at_start(
-                    f"--save stores -e {name} in plain text, and it looks like a password: "
-                    f"use --secret-var {name} instead"
+                    Warn.PLAINTEXT_PASSWORD.saying(
+                        f"--save stores -e {name} in plain text, and it looks like a password: "
+                        f"use --secret-var {name} instead"
+                    )
                 )
 
     def __call__(self, event: Event) -> None:

@@ -11,7 +11,7 @@ from preflight.events.bus import Bus, Sink
 from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import is_sensitive_name
 from preflight.secrets.prompts import question_for
-from preflight_tui.command.shared.printing import print_warning
+from preflight.warnings import NamedWarning, Warn
 
 FLAG = "--secret-var"
 
@@ -61,10 +61,14 @@ def _plain_secrets(overrides: Iterable[str]) -> list[tuple[str, str]]:
     ]
 
 
-def warn_about_plain_secrets(overrides: Iterable[str]) -> None:
+def plain_secret_warnings(overrides: Iterable[str]) -> list[NamedWarning]:
     """Warn about each ``-e`` that looks like a secret. The run stores it, as a retry needs it."""
-    for name, _ in _plain_secrets(overrides):
-        print_warning(f"-e {name} may be printed, and is stored in plain text: use --secret-var")
+    return [
+        Warn.PLAINTEXT_PASSWORD.saying(
+            f"-e {name} may be printed, and is stored in plain text: use --secret-var"
+        )
+        for name, _ in _plain_secrets(overrides)
+    ]
 
 
 def hiding_plain_secrets(sink: Sink, overrides: Iterable[str]) -> Sink:

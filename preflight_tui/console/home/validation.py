@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
 import msgspec
@@ -16,6 +17,7 @@ import msgspec
 from preflight.errors import ConfigError, PreflightError, Problem, sort_problems
 from preflight.project.rollout import RolloutOptions
 from preflight.system.spawn import module_command, run_child
+from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
 from preflight_tui.views.fleet import masked_leaves
 
@@ -43,7 +45,7 @@ class Report(msgspec.Struct, kw_only=True):
     warnings: list[Finding] = []
 
 
-def findings(problems: list[Problem]) -> list[Finding]:
+def findings(problems: Iterable[Problem]) -> list[Finding]:
     """Convert problems to findings, in file order."""
     return [Finding(item.message, item.file, item.line) for item in sort_problems(problems)]
 
@@ -76,7 +78,7 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
         if prepared is None:
             return Report(errors=findings(errors))
         errors += all_errors(prepared)
-        warnings: list[Problem] = []
+        warnings: list[NamedWarning] = []
         try:
             warnings = [] if errors else prepared.warning_policy.sift(all_warnings(prepared))
         except ConfigError as exc:

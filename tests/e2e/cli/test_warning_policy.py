@@ -147,3 +147,33 @@ def test_misspelt_name_gets_a_suggestion(tmp_path):
 
 def test_help_explains_a_warning(tmp_path):
     assert "content_template" in preflight(tmp_path, "help", _TAG).out
+
+
+def test_empty_tags_warn_and_can_stop_the_run(tmp_path):
+    _project(tmp_path, [_script(tmp_path, warns_in="apply")])
+    assert "[empty_tags]" in preflight(tmp_path, "check", "site.yml", "--tags", "").out
+    _project(tmp_path, [_script(tmp_path, warns_in="apply")], "{empty_tags: error}")
+    assert preflight(tmp_path, "apply", "site.yml", "--tags", "").code == 2
+
+
+def test_warning_that_only_validate_shows_stops_a_run_as_an_error(tmp_path):
+    task = "{shell: {cmd: echo, env: {password: hunter22}}%s}"
+    _project(tmp_path, [task % ""], "{plaintext_password: error}")
+    assert "[plaintext_password, set to error]" in preflight(tmp_path, "apply", "site.yml").err
+    ignoring = task % ", ignore_warnings: plaintext_password"
+    _project(tmp_path, [ignoring], "{plaintext_password: error}")
+    assert preflight(tmp_path, "apply", "site.yml").code == 0
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
+def test_error_about_a_target_stops_its_first_task(tmp_path, flags):
+    task = f"{{when: facts.own.room != 1, directory: {{path: {tmp_path / 'made'}}}}}"
+    facts = "facts: {room: 'echo no >&2; false'}"
+    _project(tmp_path, [task], "{custom_fact_failed: error}", facts)
+    assert preflight(tmp_path, "apply", "site.yml", *flags).code == 1
+    assert not (tmp_path / "made").exists()
+
+
+def test_stage_refuses_what_would_stop_the_bundle(tmp_path):
+    _project(tmp_path, [_page(tmp_path)], f"{{{_TAG}: error}}")
+    assert preflight(tmp_path, "stage", "site.yml", "-t", "pc1").code == 2

@@ -79,4 +79,4 @@ async def test_hanging_fact_command_times_out(monkeypatch: pytest.MonkeyPatch) -
         await advance_clock(30)
         facts = await collecting
     assert facts["own"] == {"slow": None, "quick": "1"}
-    assert warnings == ["facts.own.slow is null: its command timed out after 30 s"]
+    assert [*map(str, warnings)] == ["facts.own.slow is null: its command timed out after 30 s"]

@@ -106,12 +106,11 @@ def test_errors(project: Path, text: str, selectors: list[str], expected: str) -
     assert [expected in str(problem) for problem in caught.value.problems] == [True]
 
 
-def test_what_has_no_effect_causes_a_warning(project: Path) -> None:
+def test_target_that_is_left_out_causes_a_warning(project: Path) -> None:
     result = prepared(project, "targets: lobby\nimport: [site.yml]", "a,c")
     assert keys(result) == "a:base,lobby"
     assert [(Path(item.file).name, item.message[:25]) for item in result.warnings()] == [
         ("play.yml", "-t c is left out: it is n"),
-        ("cinema.yml", "this import has no effect"),
     ]
 
 

@@ -127,7 +127,7 @@ def test_recipient_count_mismatch_is_reported(tmp_path: Path, armor: bool) -> No
     message = (
         "the secret 'db' is encrypted for 2 keys, but the project lists 1: run preflight secret"
     )
-    assert f"{message} rekey db\n" in result.err
+    assert f"{message} rekey db [" in result.err
     assert "'wifi'" not in result.err
     assert preflight(tmp_path, "secret", "rekey", "db").code == 0
     assert "is encrypted for" not in preflight(tmp_path, "validate", "site.yml").err

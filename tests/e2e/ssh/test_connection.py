@@ -198,7 +198,7 @@ async def test_works_with_low_max_sessions(servers: Servers, folder: Path, sessi
         reports = await cancel_when_ready(target, f"setsid sleep {seconds} & echo ready; wait")
         assert reports[0].survivors == []
         await wait_for_no_sleepers(seconds)
-        message = " ".join(target.notices)
+        message = " ".join(map(str, target.notices))
         assert ("second connection" in message) == (sessions == 1)
 
 

@@ -292,7 +292,7 @@ async def test_a_changed_key_is_refused_even_when_new_ones_are_not(
     async with ssh_target(
         server, known_hosts_file=str(known), host_key_policy="insecure"
     ) as target:
-        assert [notice for notice in target.notices if "insecure" in notice]
+        assert [notice for notice in target.notices if "insecure" in str(notice)]
 
 
 def test_new_key_is_reported_although_the_login_fails(servers: Servers, folder: Path) -> None:

@@ -11,10 +11,10 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from preflight.interfaces.target import WarningNotice
 from preflight.project.inventory.hosts import Host
 from preflight.targets.ssh import config as ssh_config
 from preflight.targets.ssh.target import SshTarget
+from preflight.warnings import NamedWarning
 from tests.support.openssh import run_ssh, ssh_skip_reason
 from tests.support.processes import until_exists
 from tests.support.ssh_fixtures import ssh_target
@@ -129,9 +129,9 @@ async def test_unwritable_known_hosts_is_a_warning(server: Sshd, home: Path) -> 
     (home / "file").write_text("", encoding="ascii")
     config = f"{CLIENT}\nUserKnownHostsFile ~/file/known_hosts"
     (message,) = await assert_both_log_in(server, home, config=config, policy=NEW)
-    assert isinstance(message, WarningNotice)
+    assert isinstance(message, NamedWarning)
     where = f"{home}/file/known_hosts: "
-    assert message.startswith(
+    assert message.text.startswith(
         f"the host key of 127.0.0.1:{server.port} is new, and can't be saved in {where}"
     )
 

@@ -68,26 +68,13 @@ def test_warns_about_curly_quotes(tmp_path: Path) -> None:
     assert "preflight.yml:1:28: at /inventory/hosts/0/name: curly quotes become part" in result.err
 
 
-def test_warns_about_folded_config_lines(tmp_path: Path) -> None:
-    for sign, lines in (
-        (">", "a=1\n        b = 2"),
-        ("|", "a=1\n        b=2"),
-        (">", "run -e a=1\n        -e b=2"),
-    ):
-        (tmp_path / "play.yml").write_text(
-            f"tasks:\n  - file:\n      dest: /a\n      content: {sign}\n        {lines}\n"
-        )
-        err = preflight(tmp_path, "validate", "play.yml").err
-        assert ("write | to keep them" in err) is (lines == "a=1\n        b = 2")
-
-
 def test_warns_about_single_braces(tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text(
         "tasks:\n  - directory: {path: '/srv/{target.name}'}\n"
         "  - file: {dest: /a, content: '${target.name} {{ target.name }} {name}'}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    message = "{target.name} is not a template: write {{ target.name }}"
+    message = "{target.name} is not a template: write {{ target.name }} [template_not_rendered]"
     assert (result.code, result.err) == (0, f"play.yml:2: task 'directory': {message}\n")
 
 
@@ -124,7 +111,7 @@ def test_warns_about_unknown_custom_fact(tmp_path: Path) -> None:
         "  - shell: {cmd: echo, args: ['{{ facts.own.screen }}{{ facts.own.no | default(1) }}']}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    message = "facts.own.scren is not defined; did you mean 'screen'?"
+    message = "facts.own.scren is not defined; did you mean 'screen'? [undefined_name]"
     assert (result.code, result.err) == (0, f"play.yml:2: task 'shell': {message}\n")
 
 
@@ -137,7 +124,7 @@ def test_warns_about_value_parsed_as_comment(tmp_path: Path) -> None:
         "  - file: {dest: /a, content: '{{ color }}'}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    message = "an unquoted # starts a comment: put the value in quotes"
+    message = "an unquoted # starts a comment: put the value in quotes [misread_value]"
     assert [line.rpartition("/")[2] for line in result.err.splitlines()] == [
         f"color: {message}",
         f"ground: {message}",
@@ -148,18 +135,6 @@ def test_warns_about_glob_in_creates(tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text("tasks:\n  - shell: {cmd: 'true', creates: /opt/a-*/b}\n")
     result = preflight(tmp_path, "validate", "play.yml")
     assert (result.code, "write 'unless' for a pattern" in result.err) == (0, True)
-
-
-def test_warns_about_address_in_a_variable(tmp_path: Path) -> None:
-    (tmp_path / "play.yml").write_text("tasks:\n  - shell: {cmd: 'true'}\n")
-    (tmp_path / "preflight.yml").write_text("inventory: {hosts_file: m.csv}\n")
-    (tmp_path / "m.csv").write_text("name,IP,user\nlobby,10.0.4.3,x\ncinema,10.0.4.7,x\n")
-    result = preflight(tmp_path, "validate", "play.yml")
-    message = "the variable 'IP' is not used for connecting: rename it to 'address'"
-    assert (result.code, result.err) == (0, f"lobby, cinema: {message}\n")
-    for text in ("name,address,ip\nlobby,10.0.4.3,10.0.4.1\n", "name,gate\nlobby,10.0.4.1\n"):
-        (tmp_path / "m.csv").write_text(text)
-        assert preflight(tmp_path, "validate", "play.yml").err == ""
 
 
 def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
@@ -173,7 +148,7 @@ def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
     result = preflight(tmp_path, "validate", "play.yml")
     assert (result.code, result.err) == (
         0,
-        "a, c have the same address, 10.0.0.1: check for a typo\n",
+        "a, c have the same address, 10.0.0.1: check for a typo [duplicate_address]\n",
     )
 
 

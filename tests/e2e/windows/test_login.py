@@ -88,7 +88,7 @@ async def test_https_with_a_private_certificate_authority(tmp_path, authority):
         assert f"the certificate of 127.0.0.1:{server.port} is not trusted" in message
         assert "ca_file" in message
         async with connect(server, https=True, host_key_policy="insecure") as target:
-            assert "certificate is not verified" in "".join(target.notices)
+            assert "certificate is not verified" in "".join(map(str, target.notices))
     with wsman(tmp_path, fake_agent=True, tls=authority.context("kiosk.example")) as server:
         message = await login_error(server, https=True, ca_file=str(authority.file))
         assert "is for another name" in message

@@ -19,6 +19,7 @@ from preflight.engine.workers.pool import WorkerPool, WorkerSpec
 from preflight.errors import ConfigError
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
+from preflight.warnings import NamedWarning, Warn
 
 T = TypeVar("T")
 
@@ -149,7 +150,11 @@ class ClusterChannel:
 
 @asynccontextmanager
 async def cluster_pool(
-    address: str, count: int, setup: WorkerSetup, context: RunContext, warn: Callable[[str], None]
+    address: str,
+    count: int,
+    setup: WorkerSetup,
+    context: RunContext,
+    warn: Callable[[NamedWarning], None],
 ) -> AsyncGenerator[WorkerPool]:
     """Start ``count`` workers for each dask process of the scheduler at ``address``.
 
@@ -165,7 +170,7 @@ async def cluster_pool(
 
 async def start_workers(
     client: _Client, address: str, count: int, setup: WorkerSetup
-) -> tuple[list[WorkerSpec], list[str]]:
+) -> tuple[list[WorkerSpec], list[NamedWarning]]:
     """Start the workers, and return them with warnings about unusable processes and sites.
 
     Raises :class:`ConfigError` if that leaves a target without a worker of its site.
@@ -192,7 +197,10 @@ async def start_workers(
         if any(plan.host.name not in served for plan in assignments[node]):
             await asyncio.gather(*(spec.channel.close() for spec in specs))
             raise ConfigError(problem)
-    return specs, [*problems.values(), *site_warnings(plans, resources)]
+    return specs, [
+        *map(Warn.CLUSTER_WORKER_MISSING.saying, problems.values()),
+        *site_warnings(plans, resources),
+    ]
 
 
 async def _list_nodes(client: _Client, address: str) -> dict[str, frozenset[str]]:
@@ -227,15 +235,17 @@ def assign_by_site(
 
 def site_warnings(
     plans: Sequence[TargetPlan], resources: Mapping[str, Collection[str]]
-) -> list[str]:
+) -> list[NamedWarning]:
     """Return a warning for each site whose targets fall to the workers of other sites."""
     if not all(resources.values()):
         return []
     served = {label for labels in resources.values() for label in labels}
     sites = {str(plan.vars.get("site", "")) for plan in plans}
     return [
-        f"--cluster: no worker has the resource {site!r}, so the targets of that site are run "
-        f"from {', '.join(sorted(served))}: start a worker there, or correct the variable site"
+        Warn.CLUSTER_WORKER_MISSING.saying(
+            f"--cluster: no worker has the resource {site!r}, so the targets of that site are run "
+            f"from {', '.join(sorted(served))}: start a worker there, or correct the variable site"
+        )
         for site in sorted(sites - served - {""})
     ]
 

@@ -12,6 +12,7 @@ from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.nested import texts_in
 from preflight.project.untemplated import as_reference
+from preflight.warnings import NamedWarning, Warn
 
 _TRANSPORTS = {
     **dict.fromkeys(("ssh", "smart", "paramiko", "paramiko_ssh"), "ssh"),
@@ -62,15 +63,6 @@ _PROXY_COMMAND = re.compile(r"ssh((?: -q| -W \[?%h\]?:%p| -p \d+| [^\s-]\S*)+)")
 _PLATFORM = re.compile(r"(windows|linux|darwin)/(amd64|arm64|x86_64|aarch64)")
 _LOOKUP = re.compile(r"\{\{\s*(\w+)\s*\}\}")
 _MAX_LOOKUPS = 50
-_MAGIC = re.compile(
-    r"\{%|\{\{[^{}]*?(?<![\w.'\"])(inventory_(?:hostname\w*|dir)|playbook_dir|group_names|groups"
-    r"|hostvars|ansible_facts|(?:lookup|query)(?=\())\b"
-)
-_MAGIC_HINTS = {
-    "inventory_hostname": "; write target.name",
-    "group_names": "; write target.groups",
-    "ansible_facts": "; write facts",
-}
 
 
 class UnreachableError(Exception):
@@ -90,7 +82,7 @@ class AnsibleLogin:
     def __init__(self, name: str, layers: Sequence[Layer], locate: Locate) -> None:
         self.fields: dict[str, object] = {}
         self.locations: dict[str, Locate] = {}
-        self.warnings: list[Problem] = []
+        self.warnings: list[NamedWarning] = []
         self._name = name
         self._vars = {key: value for layer in layers for key, value in layer.values.items()}
         self._layers, self._fallback = layers, locate
@@ -135,8 +127,6 @@ class AnsibleLogin:
                 elif option.lower() in _ROUTE_OPTIONS:  # a direct connection may reach another host
                     reason = f"{option} in {_PREFIX}{name} is not supported: use ProxyJump"
                     raise UnreachableError(locate(reason))
-                else:
-                    self.warnings.append(locate(f"{option} in {_PREFIX}{name} is not carried over"))
         if self.fields.get("known_hosts_file") == "/dev/null":
             del self.fields["known_hosts_file"]
 
@@ -163,7 +153,8 @@ class AnsibleLogin:
             problem = self._locator(name)(f"{_PREFIX}{name} is not carried over: {exc}; {fix}")
             if is_needed:
                 raise ConfigError([problem]) from None
-            self.warnings += [] if is_encrypted(value) else [problem]  # that has its own warning
+            if not is_encrypted(value):  # that has its own warning
+                self.warnings.append(Warn.ANSIBLE_SETTING_LOST.about(problem))
             return ""
 
     def _fill(self, value: object, budget: Iterator[int]) -> str:
@@ -217,33 +208,33 @@ def _ssh_field(option: str, value: str) -> tuple[str, str]:
     return _SSH_FIELDS.get(option, ""), value
 
 
-def lost_variables(layers: Iterable[Layer], *, connects: bool) -> Iterator[Problem]:
+def lost_variables(layers: Iterable[Layer], *, connects: bool) -> Iterator[NamedWarning]:
     """Warn once about each variable whose meaning in Ansible is lost here.
 
     Without ``connects``, there is no Ansible inventory, so this includes connection variables.
     """
-    reported: set[str] = set()
+    reported: set[NamedWarning] = set()
     for layer in layers:
         for name, locate in layer.locations.items():
-            message = _loss(name, layer.values[name], connects)
-            if message and message not in reported:
-                reported.add(message)
-                yield locate(message)
+            warning = _loss(name, layer.values[name], connects)
+            if warning is not None and warning not in reported:
+                reported.add(warning)
+                yield warning.at(locate(""))
 
 
-def _loss(name: str, value: object, connects: bool) -> str:
+def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
     if is_encrypted(value):
         hint = "run preflight secret encrypt NAME, and write secret:NAME"
-        return f"{name} is encrypted with Ansible Vault and stays undefined: {hint}"
-    if name.startswith(_PREFIX):
-        if name.removeprefix(_PREFIX) in _KNOWN:
-            return "" if connects else f"{name} has no effect: set this among the host's fields"
-        if name.startswith(("ansible_become_pass", "ansible_sudo_pass")):
-            return f"{name} is not carried over: rename it to become_password"
-        if name.startswith(("ansible_become", "ansible_sudo")):
-            return f"{name} is not carried over: set become in the playbook"
-        return f"{name} is not carried over"
-    if connects and (match := next(filter(None, map(_MAGIC.search, texts_in(value))), None)):
-        feature = match[1] or "{% … %}"
-        return f"{name} uses {feature}, which variables lack here{_MAGIC_HINTS.get(feature, '')}"
-    return ""
+        text = f"{name} is encrypted with Ansible Vault and stays undefined: {hint}"
+        return Warn.ANSIBLE_VAULT.saying(text)
+    lost = Warn.ANSIBLE_SETTING_LOST.saying
+    if name.startswith(_PREFIX) and name.removeprefix(_PREFIX) in _KNOWN:
+        return None if connects else lost(f"{name} has no effect: set this among the host's fields")
+    if name.startswith(("ansible_become_pass", "ansible_sudo_pass")):
+        return lost(f"{name} is not carried over: rename it to become_password")
+    if name.startswith(("ansible_become", "ansible_sudo")):
+        return lost(f"{name} is not carried over: set become in the playbook")
+    if connects and any("{%" in text for text in texts_in(value)):
+        text = f"{name} uses {{% … %}}, which stays text in a variable: write it with {{{{ }}}}"
+        return Warn.TEMPLATE_NOT_RENDERED.saying(text)
+    return None

@@ -27,6 +27,7 @@ from preflight.project.nested import KeyPath, as_dict
 from preflight.project.parsing.source import Source, parse_source, read_text
 from preflight.project.parsing.syntax import unfinished_merge
 from preflight.project.parsing.text_file import paste_error_hint
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_PROBLEMS = 100  # in the wrong file every line is invalid
 _GROUP = r"[^\s:\[\],]+"
@@ -62,7 +63,7 @@ class AnsibleInventory:
         self.priorities: dict[str, int] = {}
         self.sources: list[Source] = []
         self.problems: list[Problem] = []
-        self.warnings: list[Problem] = []
+        self.warnings: list[NamedWarning] = []
         self.add_group("all")
         self.add_group("ungrouped")
 
@@ -196,7 +197,11 @@ def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
                 inventory.set_group_variable(group, name, value, locate)
                 if line.endswith(str(value)) and re.search(r"\s[#;]", str(value)):
                     hint = "move the comment to its own line, or put the value in quotes"
-                    inventory.warnings.append(locate(f"the value of {name} has a comment: {hint}"))
+                    inventory.warnings.append(
+                        Warn.MISREAD_VALUE.about(
+                            locate(f"the value of {name} has a comment: {hint}")
+                        )
+                    )
             elif kind == "children":
                 if not (child := _CHILD.fullmatch(line)):
                     raise ValueError("expected the name of one group")
@@ -224,7 +229,7 @@ def _read_host_line(line: str, group: str, inventory: AnsibleInventory, locate: 
     if words and f"{words[-1]}#" in line:
         name = words[-1].partition("=")[0]
         message = f"the # in the value of {name} starts a comment: put the value in quotes"
-        inventory.warnings.append(locate(message))
+        inventory.warnings.append(Warn.MISREAD_VALUE.about(locate(message)))
     inventory.add_hosts(pattern, group, variables, locate)
 
 

@@ -11,9 +11,9 @@ import yaml
 from yaml.constructor import SafeConstructor
 from yaml.resolver import Resolver
 
-from preflight.errors import Problem
 from preflight.project.nested import KeyPath, as_dict, as_list
 from preflight.project.parsing.source import PLAIN, Builder, Source
+from preflight.warnings import NamedWarning, Warn
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"
 ENCRYPTED = f"{VAULT_HEADER} (not readable)"
@@ -55,7 +55,7 @@ class AnsibleBuilder(Builder):
         return node.value
 
 
-def base_60_warnings(source: Source) -> Iterator[Problem]:
+def base_60_warnings(source: Source) -> Iterator[NamedWarning]:
     """Warn about unquoted times and hardware addresses: YAML 1.1 reads ``22:30`` as 1350."""
     pending: list[tuple[yaml.Node | None, KeyPath]] = [(source.root, ())]
     while pending:
@@ -66,7 +66,7 @@ def base_60_warnings(source: Source) -> Iterator[Problem]:
             pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
         elif node is not None and node.tag == PLAIN and _BASE_60.fullmatch(node.value):
             message = "digits with colons are read as one number, as in Ansible: put them in quotes"
-            yield source.problem(message, path)
+            yield Warn.MISREAD_VALUE.about(source.problem(message, path))
 
 
 def is_portable(value: object) -> bool:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from preflight.errors import ConfigError, Problem, sort_problems
+from preflight.errors import ConfigError, Problem, ProblemT, sort_problems
 from preflight.project.inventory.ansible_connection import (
     PASSWORDS,
     AnsibleLogin,
@@ -31,6 +31,7 @@ from preflight.project.schema import Violation, convert, violations
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import literal_templates
 from preflight.system.paths import resolve_path
+from preflight.warnings import NamedWarning, Warn
 
 if TYPE_CHECKING:
     from preflight.project.inventory.ansible_file import AnsibleInventory
@@ -62,7 +63,7 @@ class Inventory(NamedTuple):
     hosts: list[Host]
     groups: list[str]
     variables: InventoryVariables
-    warnings: list[Problem]
+    warnings: list[NamedWarning]
     paths: list[Path]
     sources: list[Source]
 
@@ -85,7 +86,7 @@ class _Assembly:
         self._source = source
         self._raw = raw
         self._problems: list[Problem] = []
-        self._warnings: list[Problem] = []
+        self._warnings: list[NamedWarning] = []
         self._hosts_file = resolve_path(folder, raw.hosts_file) if raw.hosts_file else None
         self._ansible: AnsibleInventory | None = None
         if self._hosts_file is not None:
@@ -117,7 +118,9 @@ class _Assembly:
         for entry in entries:
             fields = msgspec.structs.asdict(entry.host).items()
             written = {name: value for name, value in fields if value and name != "vars"}
-            self._warnings += map(entry.problem, literal_templates(written))
+            self._warnings += map(
+                Warn.TEMPLATE_NOT_RENDERED.about, map(entry.problem, literal_templates(written))
+            )
         ansible_sources = self._ansible.sources if self._ansible else []
         return Inventory(
             hosts=hosts,
@@ -166,8 +169,8 @@ class _Assembly:
         folders = self._variable_folders()
         group_names = dict.fromkeys(["all", *self._groups])
         names = dict.fromkeys([*host_names, LOCALHOST.name])
-        group_files = [files.read(path / FOLDERS[0], group_names, "group") for path in folders]
-        host_files = [files.read(path / FOLDERS[1], names, "host") for path in folders]
+        group_files = [files.read(path / FOLDERS[0], group_names) for path in folders]
+        host_files = [files.read(path / FOLDERS[1], names) for path in folders]
         self._problems += files.problems
         self._warnings += files.warnings
         groups: dict[str, list[Layer]] = {}
@@ -209,8 +212,6 @@ class _Assembly:
             message = f"{folder} has no group_vars or host_vars: name the folder that contains them"
             if not os.path.isdir(folder) or folder.name in FOLDERS:
                 self._problems.append(self._locate("vars_dir")(message))
-            elif not has_files(folder):  # Git does not keep empty folders
-                self._warnings.append(self._locate("vars_dir")(message))
         read = set(map(os.path.realpath, folders))
         beside_hosts = [self._hosts_file.parent] if self._ansible and self._hosts_file else []
         locate = self._locate("hosts_file") if self._hosts_file else self._locate()
@@ -220,7 +221,7 @@ class _Assembly:
                 shown = folder.relative_to(self._folder) if is_inside else folder
                 name = shown.as_posix()
                 message = f"group_vars and host_vars in {name!r} are not read: add it to vars_dir"
-                self._warnings.append(locate(message))
+                self._warnings.append(Warn.VARS_FILE_IGNORED.about(locate(message)))
         return folders
 
     def _ansible_entries(
@@ -252,7 +253,7 @@ class _Assembly:
         for cause, names in left_out.values():
             more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
             cause.message += f"; left out: {', '.join(names[:_MAX_LISTED])}{more}"
-            self._warnings.append(cause)
+            self._warnings.append(Warn.HOST_LEFT_OUT.about(cause))
 
 
 def _ansible_problem(locations: dict[str, Locate], fallback: Locate, item: Violation) -> Problem:
@@ -260,7 +261,7 @@ def _ansible_problem(locations: dict[str, Locate], fallback: Locate, item: Viola
     return locations.get(field, fallback)(f"{field}: {item.message}")
 
 
-def _distinct(problems: Sequence[Problem]) -> list[Problem]:
+def _distinct(problems: Sequence[ProblemT]) -> list[ProblemT]:
     """Sort problems, and drop the repeats that a group's variable causes on each of its hosts."""
     return sort_problems({str(problem): problem for problem in problems}.values())
 
@@ -303,7 +304,7 @@ def _host_violations(host: HostEntry, groups: Collection[str]) -> Iterator[Viola
 
 def _ambiguous_names(
     entries: Sequence[_Entry], hosts: Sequence[Host], groups: Collection[str]
-) -> Iterator[Problem]:
+) -> Iterator[NamedWarning]:
     """Warn about each host whose name selects other hosts, as that of a group."""
     for entry, host in zip(entries, hosts, strict=True):
         if host.name == "all" or host.name in groups:
@@ -311,7 +312,7 @@ def _ambiguous_names(
             if members != [host.name]:
                 hint = f"rename one, or select the host with -t {HOST_PREFIX}{host.name}"
                 message = f"{host.name!r} is also a group, which -t {host.name} selects: {hint}"
-                yield entry.problem(Violation(("name",), message))
+                yield Warn.HOST_NAMED_LIKE_GROUP.about(entry.problem(Violation(("name",), message)))
 
 
 class GroupCycleError(ValueError):

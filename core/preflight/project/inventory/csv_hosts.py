@@ -18,6 +18,7 @@ from preflight.project.parsing.booleans import parse_boolean
 from preflight.project.parsing.source import read_text, scalar
 from preflight.project.parsing.text_file import paste_error_hint
 from preflight.project.schema import Violation, convert, violations
+from preflight.warnings import NamedWarning, Warn
 
 MAX_HOSTS = 100_000
 _MAX_PROBLEMS = 100  # explaining a row is slow, and in the wrong file every row is invalid
@@ -33,7 +34,6 @@ _ASSIGNMENT = re.compile(r"[^,;\t]*(=|:\s)")  # as in Ansible's "columns=id,name
 _FORMULA_ERROR = re.compile(r"#(REF|N/A|NAME|VALUE|DIV/0|NUM|NULL|NV|WERT|BEZUG|ZAHL)[!?]?")
 _NUMBER = re.compile(r"(\d+([.,]\d+)?)?")
 # A decimal comma or an exponent. Longer runs of digits are more often a list, as in 80,443.
-_SPREADSHEET_NUMBER = re.compile(r"-?\d+,\d\d?|-?\d([.,]\d+)?E[+-]\d\d")
 _TOTALS_LABEL = re.compile(
     r"((grand |sub-?|sous-)?total(s|e|t| général| general)?|totaal|sum|summa|suma|somme|razem|итого"
     r"|count|anzahl|(ins)?gesamt|(gesamt|zwischen|teil)?(summe|ergebnis))( ?:.*| \(.*\))?",
@@ -58,7 +58,7 @@ class HostTable:
     def __init__(self, path: Path) -> None:
         self._file = str(path)
         self.entries: list[HostEntry] = []
-        self.warnings: list[Problem] = []
+        self.warnings: list[NamedWarning] = []
         if path.suffix.lower() in _WORKBOOKS:
             raise self._error("is a workbook: save it as CSV, in UTF-8", 0)
         self._rows = list(self._without_totals(list(self._read_rows(read_text(path)))))
@@ -128,7 +128,10 @@ class HostTable:
                 keep = reached_by_name and label == row.cells.get("name")
                 effect = "but is treated as a target" if keep else "and is skipped"
                 hint = "remove the row, or give it an address if it is a machine"
-                self._warn(f"{label!r} looks like a totals row {effect}: {hint}", row.line)
+                self._warn(
+                    Warn.TOTALS_ROW.saying(f"{label!r} looks like a totals row {effect}: {hint}"),
+                    row.line,
+                )
                 if not keep:
                     continue
             yield row
@@ -147,10 +150,10 @@ class HostTable:
                     row.cells[column] = "true" if parse_boolean(cell) else "false"
             elif cell := next(filter(_misread_hint, cells), ""):
                 message = f"{column}: {cell!r} is text, {_misread_hint(cell)}"
-                self._warn(message, rows[cells.index(cell)].line)
+                self._warn(Warn.MISREAD_VALUE.saying(message), rows[cells.index(cell)].line)
 
-    def _warn(self, message: str, line: int) -> None:
-        self.warnings.append(Problem(message, file=self._file, line=line))
+    def _warn(self, warning: NamedWarning, line: int) -> None:
+        self.warnings.append(warning.at(Problem("", file=self._file, line=line)))
 
     def _error(self, message: str, line: int) -> ConfigError:
         return ConfigError([Problem(message, file=self._file, line=line)])
@@ -196,12 +199,10 @@ def _totals_label(row: _Row) -> str:
 
 
 def _misread_hint(cell: str) -> str:
-    """Return a hint if a cell stays text although it looks like ``false`` or a number."""
+    """Return a hint if a cell stays text although it looks like ``false``."""
     word = cell.lower()
     if word in _WORDS_FOR_NO or (word != "false" and parse_boolean(word) is False):
         return "so a condition treats it as true: use only true and false here"
-    if _SPREADSHEET_NUMBER.fullmatch(cell):
-        return "not a number: write numbers with a decimal point and no exponent"
     return ""
 
 

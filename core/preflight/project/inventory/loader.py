@@ -25,7 +25,7 @@ from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override
 from preflight.project.warning_names import unknown_warning
 from preflight.project.watch import WatchConfig, without_addresses
-from preflight.warnings import Level
+from preflight.warnings import Level, NamedWarning, Warn, WarningPolicy
 
 _CONTROLLER = HOST_PREFIX + LOCALHOST.name
 _UNRENDERED_SECTIONS = ("facts", "plugins", "secrets", "settings", "watch")
@@ -54,10 +54,14 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     plugins: dict[str, str] = {}  # the Git reference of each name
     watch: WatchConfig = WatchConfig()
     watch_problems: list[Problem] = []
-    warnings: list[Problem] = []
+    warnings: list[NamedWarning] = []
     warning_levels: dict[str, Level] = {}  # the key `warnings`
     paths: list[Path] = []
     sources: list[Source] = []
+
+    @property
+    def warning_policy(self) -> WarningPolicy:
+        return WarningPolicy(self.warning_levels)
 
 
 _FactName = Annotated[
@@ -129,7 +133,11 @@ def read_project(folder: Path, source: Source) -> Project:
         secrets=secrets,
         watch=watch,
         watch_problems=watch_problems,
-        warnings=[*inventory.warnings, *templates, *watch_problems],
+        warnings=[
+            *inventory.warnings,
+            *map(Warn.TEMPLATE_NOT_RENDERED.about, templates),
+            *map(Warn.INVALID_WATCH_SETTING.about, watch_problems),
+        ],
         warning_levels=config.warnings or {},
         paths=inventory.paths,
         sources=inventory.sources,

@@ -14,7 +14,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
 from preflight.project.nested import as_dict
 from preflight.project.parsing.source import Builder, Source, parse_source, read_text
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.warnings import NamedWarning, Warn
 
 Locate: TypeAlias = Callable[[str], Problem]
 """Turns a message into a problem at a certain place. Finding the line is deferred until then."""
@@ -49,10 +49,10 @@ class VariableFiles:
         self.sources: list[Source] = []
         self.paths: list[Path] = []
         self.problems: list[Problem] = []
-        self.warnings: list[Problem] = []
+        self.warnings: list[NamedWarning] = []
 
-    def read(self, folder: Path, names: Collection[str], kind: str) -> dict[str, list[Layer]]:
-        """Return the layers of each of ``names``, and warn about files that belong to none."""
+    def read(self, folder: Path, names: Collection[str]) -> dict[str, list[Layer]]:
+        """Return the layers of each of ``names``, and warn about their files that are not read."""
         unused = dict.fromkeys(self._list(folder)) if os.path.lexists(folder) else {}
         if not unused:
             return {}
@@ -64,16 +64,23 @@ class VariableFiles:
             layers[name] = [self._layer(path) for path in self._files(folder / found[0], ())]
             # "a.yml" may also be the name of another host.
             for other in (entry for entry in found[1:] if entry not in names):
-                self._warn(f"is ignored in favour of {found[0]}: merge the two", folder / other)
+                self._warn(
+                    Warn.VARS_FILE_IGNORED.saying(
+                        f"is ignored in favour of {found[0]}: merge the two"
+                    ),
+                    folder / other,
+                )
             for entry in (entry for entry in found if entry == name or entry not in names):
                 del unused[entry]
-        for entry in (entry for entry in unused if not entry.lower().startswith("readme")):
-            stem = entry.removesuffix(Path(entry).suffix) if "." in entry else entry
-            hint = did_you_mean(entry.partition(".")[0], names) or ": rename or remove it"
-            message = f"is ignored because there is no {kind} {stem!r}{hint}"
-            if (owner := entry.partition(".")[0]) in names or (owner := stem) in names:
+        by_lowercase = {name.lower(): name for name in names} if unused else {}
+        for entry in unused:  # one with quite another name may belong to another inventory
+            if (owner := entry.partition(".")[0]) in names or (owner := Path(entry).stem) in names:
                 message = f"is ignored because of its extension: rename it to {owner}.yml"
-            self._warn(message, folder / entry)
+            elif owner := by_lowercase.get(Path(entry).stem.lower()):
+                message = f"is ignored because of upper or lower case: did you mean {owner!r}?"
+            else:
+                continue
+            self._warn(Warn.VARS_FILE_IGNORED.saying(message), folder / entry)
         return layers
 
     def _list(self, folder: Path) -> list[str]:
@@ -93,8 +100,6 @@ class VariableFiles:
             for entry in (path / name for name in self._list(path)):
                 if entry.suffix in (("",) if os.path.isdir(entry) else _SUFFIXES):
                     yield from self._files(entry, (*ancestors, real))
-                elif not entry.name.lower().startswith("readme"):
-                    self._warn("is ignored because of its extension: rename or remove it", entry)
 
     def _layer(self, path: Path) -> Layer:
         is_inside = path.is_relative_to(self._project)
@@ -105,7 +110,12 @@ class VariableFiles:
             text = read_text(path)
             if text.startswith(VAULT_HEADER):
                 hint = "store its values with preflight secret encrypt, and refer to them"
-                self._warn(f"is encrypted with Ansible Vault and is not read: {hint}", path)
+                self._warn(
+                    Warn.ANSIBLE_VAULT.saying(
+                        f"is encrypted with Ansible Vault and is not read: {hint}"
+                    ),
+                    path,
+                )
                 return layer
             source = parse_source(str(path), text, self._builder)
         except ConfigError as exc:
@@ -121,5 +131,5 @@ class VariableFiles:
             layer.set(name, value, partial(source.problem, path=(name,), key=True))
         return layer
 
-    def _warn(self, message: str, path: Path) -> None:
-        self.warnings.append(Problem(message, file=str(path)))
+    def _warn(self, warning: NamedWarning, path: Path) -> None:
+        self.warnings.append(warning.at(Problem("", file=str(path))))

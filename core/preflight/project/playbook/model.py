@@ -18,7 +18,7 @@ from preflight.project.root import project_of
 from preflight.project.templating.inputs import Inputs
 from preflight.system import packed
 from preflight.system.paths import resolve_path
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 
 HEALTH_PREFIX = "health:"
 """Starts the key of a health check. No other key has a colon."""
@@ -100,7 +100,7 @@ class Action(msgspec.Struct, frozen=True, kw_only=True):
         file = str(self.file) if self.file.name else ""  # legacy bundles have no source file
         return Problem(f"task {self.name!r}: {message}", file=file, line=self.line)
 
-    def warning(self, warning: NamedWarning | str) -> Problem:
+    def warning(self, warning: NamedWarning) -> NamedWarning:
         """Return ``warning`` located at this task, which may ignore it."""
         return _task_warning(self, warning)
 
@@ -215,14 +215,12 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         file = str(self.file) if self.file.name else ""  # legacy bundles have no source file
         return Problem(f"task {self.name!r}: {message}", file=file, line=self.line)
 
-    def warning(self, warning: NamedWarning | str) -> Problem:
+    def warning(self, warning: NamedWarning) -> NamedWarning:
         """Return ``warning`` located at this task, which may ignore it."""
         return _task_warning(self, warning)
 
 
-def _task_warning(task: TaskSpec | Action, warning: NamedWarning | str) -> Problem:
-    if isinstance(warning, str):
-        return task.problem(warning)
+def _task_warning(task: TaskSpec | Action, warning: NamedWarning) -> NamedWarning:
     is_waived = warning.name in task.ignored_warnings
     about_task = NamedWarning(warning.name, warning.text, tasks=[task.name], is_waived=is_waived)
     return about_task.at(task.problem(""))
@@ -318,6 +316,18 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     plugins: dict[str, dict[str, object]] = {}
     files: list[PlaybookFile] = []
     rollout: RolloutOptions = RolloutOptions()
+
+    def warning(self, warning: NamedWarning, key: str) -> NamedWarning:
+        """Return ``warning`` located at a ``key`` of this playbook, such as ``vars``."""
+        return warning.name.about(Problem(f"{key}: {warning.text}", file=str(self.path)))
+
+    def as_warning(self, name: Warn, problem: Problem) -> NamedWarning:
+        """Return a problem as a warning, which the tasks at its location may ignore."""
+        steps = (*self.tasks, *actions_of(self.tasks))
+        there = [step for step in steps if step.line == problem.line]
+        there = [step for step in there if str(step.file) == problem.file]
+        is_waived = bool(there) and all(name in step.ignored_warnings for step in there)
+        return NamedWarning(name, problem.message, is_waived=is_waived).at(problem)
 
     @property
     def has_health(self) -> bool:

@@ -11,6 +11,7 @@ from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.loader import Project, parse_selection, select, split_selectors
 from preflight.project.playbook.model import Playbook, PlaybookFile, TaskSpec
 from preflight.project.variables import merge_into
+from preflight.warnings import NamedWarning, Warn
 
 
 class Share(NamedTuple):
@@ -62,20 +63,15 @@ class PlaybookTargets:
         message = f"-t {','.join(names)} matches none of the playbook's targets"
         raise ConfigError([location.problem(f"{message}: -t can only narrow them")])
 
-    def warnings(self, selectors: Sequence[str]) -> Iterator[Problem]:
-        """Warn about names in ``-t`` and imports that have no effect because of ``targets``."""
+    def warnings(self, selectors: Sequence[str]) -> Iterator[NamedWarning]:
+        """Warn about names in ``-t`` that have no effect because of ``targets``."""
         if not self._named or self.problems:
             return
         hosts = self._hosts()
         for name in parse_selection(self._project, split_selectors(selectors)).included:
             if name != "all" and hosts.keys().isdisjoint(self._matching(name)):
                 message = f"-t {name} is left out: it is not among the playbook's targets"
-                yield Problem(message, file=str(self._playbook.path))
-        reached = {path for host in hosts.values() for path in self._files_of(host)}
-        for file in self._playbook.files:
-            if self._named.get(file.path) and file.path not in reached:
-                message = "this import has no effect: the importing playbook has other targets"
-                yield file.problem(message)
+                yield Warn.TARGET_LEFT_OUT.about(Problem(message, file=str(self._playbook.path)))
 
     def share(self, host: Host) -> Share:
         """Return a host's tasks and variables. Hosts with the same files get the same objects."""

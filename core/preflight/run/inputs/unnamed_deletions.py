@@ -16,8 +16,9 @@ from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import render
 from preflight.run.inputs.loop_items import is_guarded
 from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.warnings import Warn
 
-UNLISTED = (
+UNLISTED = Warn.UNLISTED_DELETION.saying(
     "its path is not known yet, so a reviewed apply fails here rather than delete unlisted files: "
     "remove FOLDER/{{ item }} from a known folder, or delete with a script"
 )

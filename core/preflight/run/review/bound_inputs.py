@@ -30,6 +30,7 @@ from preflight.run.review.refusal import CHANGED, difference, not_as_reviewed
 from preflight.run.state.digests import significant_fields
 from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
+from preflight.warnings import NamedWarning
 
 
 class BoundInputs:
@@ -123,7 +124,7 @@ class BoundInputs:
             self.plugin_sources.add(name)
         return self.sources[name]
 
-    async def _hash_plugin(self, warn: Callable[[str], None]) -> None:
+    async def _hash_plugin(self, warn: Callable[[NamedWarning], None]) -> None:
         module = self._inputs.module
         if module.executable is None:
             return

@@ -26,6 +26,7 @@ from preflight.events import (
     WaveChanged,
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
+from preflight.events.warning_gate import warning_event
 from preflight.notes.answers import HaltedChanges, open_halts, still_broken
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, Findings, Sources, Stage, TaskChange
@@ -361,7 +362,7 @@ class Rollout:
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
         if waves and (absent := [m.name for m in self._absent() if m not in self._proof.absent]):
-            self._emit(Diagnostic(level="warning", summary=going_on_without(absent)))
+            self._emit(warning_event(going_on_without(absent)))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]

@@ -6,7 +6,6 @@ from collections.abc import Collection, Sequence
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import PlannedWave, RolloutPlan
-from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project, select
 from preflight.project.rollout import (
     REST,
@@ -17,6 +16,7 @@ from preflight.project.rollout import (
     parse_waves,
 )
 from preflight.system.listing import first_few
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMES = 8
 
@@ -88,40 +88,30 @@ def is_all_at_once(plan: RolloutPlan) -> bool:
     return [wave.kind for wave in plan.waves] == ["rest"] and not plan.soak_ms
 
 
-def rollout_warnings(plan: RolloutPlan, *, has_health: bool) -> list[str]:
+def rollout_warnings(plan: RolloutPlan) -> list[NamedWarning]:
     """Return what makes a rollout go otherwise than its options suggest."""
-    warnings: list[str] = []
+    warnings: list[NamedWarning] = []
     for wave in plan.waves:
         if wave.passed and wave.passed != wave.targets:  # else nothing called for a fix
             warnings.append(left_behind(wave.passed))
         elif wave.kind == "size" and amount(wave.name, 0) is None:
-            warnings.append(f"the wave {wave.name!r} has no target: one other target goes first")
-    if not has_health and (plan.soak_ms or len(plan.waves) > 1):
-        warnings.append(
-            "without health checks, a wave passes if its tasks succeed: "
-            "add 'health' to check the targets after each wave"
-        )
+            warnings.append(
+                Warn.EMPTY_WAVE.saying(
+                    f"the wave {wave.name!r} has no target: one other target goes first"
+                )
+            )
     return warnings
 
 
-def untested_handlers(plans: Sequence[TargetPlan]) -> list[str]:
-    """Warn of the on_change tasks that tags leave out, although their causes run."""
-    names = {
-        task.name: None
-        for plan in plans
-        for task in plan.tasks
-        if task.key in plan.skipped_by_tag and not plan.skipped_by_tag.issuperset(task.on_change)
-    }
-    return [f"the tags leave out {name!r}, so the soak may not test the change" for name in names]
-
-
-def left_behind(passed: Collection[str]) -> str:
+def left_behind(passed: Collection[str]) -> NamedWarning:
     names = first_few(sorted(passed), _MAX_NAMES)
-    return f"{names}: passed earlier, so only apply gives them a fix or a revert"
+    return Warn.RETRY_DIFFERS.saying(
+        f"{names}: passed earlier, so only apply gives them a fix or a revert"
+    )
 
 
-def going_on_without(resumed: Collection[str]) -> str:
-    return (
+def going_on_without(resumed: Collection[str]) -> NamedWarning:
+    return Warn.ROLLOUT_STOPPED.saying(
         f"going on without {first_few(sorted(resumed), _MAX_NAMES)}, where a rollout stopped: "
         "if that change is still bad, the next target to get it will break"
     )

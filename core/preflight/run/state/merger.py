@@ -29,11 +29,12 @@ from preflight.run.state.removed_tasks import (
     removed_from_playbook,
 )
 from preflight.run.state.triggers import Handlers
+from preflight.warnings import NamedWarning, Warn
 
 
 class WriteOutcome(NamedTuple):
     problem: str = ""  # why nothing was written
-    warnings: Sequence[str] = ()
+    warnings: Sequence[NamedWarning] = ()
 
 
 class StateMerger:
@@ -94,7 +95,9 @@ class StateMerger:
         except ConfigError as exc:
             return WriteOutcome(problem=str(exc))
 
-    def _update(self, target: str, progress: TargetProgress, handler_to_adopt: str) -> list[str]:
+    def _update(
+        self, target: str, progress: TargetProgress, handler_to_adopt: str
+    ) -> list[NamedWarning]:
         """Rewrite the locked file, and return the warnings."""
         stored = self.read(target)
         foreign, warnings = self.foreign_triggers(stored)
@@ -121,7 +124,7 @@ class StateMerger:
             progress.has_forgotten_removed_tasks = True
         return warnings
 
-    def _forget_removed_tasks(self, target: str, stored: PlaybookState) -> list[str]:
+    def _forget_removed_tasks(self, target: str, stored: PlaybookState) -> list[NamedWarning]:
         """Drop them from the imports' states. Return a warning with those of ``stored`` too."""
         if self._definitions is None:
             return []
@@ -170,13 +173,13 @@ class StateMerger:
             in_progress=in_progress,
         ).with_triggers(triggers)
 
-    def foreign_triggers(self, state: PlaybookState) -> tuple[set[Trigger], list[str]]:
+    def foreign_triggers(self, state: PlaybookState) -> tuple[set[Trigger], list[NamedWarning]]:
         """Return the triggers of other runs, and a warning for each one whose handler is gone.
 
         A trigger without a live owner is released, and follows its handler through a rename.
         """
         triggers: set[Trigger] = set()
-        warnings: list[str] = []
+        warnings: list[NamedWarning] = []
         for trigger in state.pending_triggers():
             if trigger.owner == self._owner:
                 continue
@@ -186,8 +189,10 @@ class StateMerger:
                 triggers.update(each for each in released if not self._is_done(each, state.target))
             else:
                 warnings.append(
-                    f"on_change task {trigger.name!r} was due on {state.target} but is no longer "
-                    "in the playbook: run it manually if it is still needed"
+                    Warn.ON_CHANGE_NOT_RUN.saying(
+                        f"on_change task {trigger.name!r} was due on {state.target} but is no "
+                        "longer in the playbook: run it manually if it is still needed"
+                    )
                 )
         return triggers, warnings
 

@@ -9,6 +9,7 @@ import msgspec
 
 from preflight.notes.storage import Due
 from preflight.run.state.model import PartialApply, TaskState, Trigger
+from preflight.warnings import NamedWarning
 
 MAX_ABSENT = 10_000
 """How many unfinished paths or items a task keeps besides those that it has now."""
@@ -51,7 +52,7 @@ class TargetProgress(msgspec.Struct):
     skipped: dict[str, TaskState] = {}
     applying: set[str] = set()
     """The tasks that have begun their change."""
-    warnings: set[str] = set()
+    warnings: set[NamedWarning] = set()
     has_forgotten_removed_tasks: bool = False
     finished: bool = False
 

@@ -39,6 +39,7 @@ from preflight.events import (
     TaskFinished,
     TaskStarted,
 )
+from preflight.events.warning_gate import warning_event
 from preflight.interfaces.effects import GuardPath
 from preflight.notes.answers import Recalled
 from preflight.notes.storage import Due
@@ -53,6 +54,7 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.run.state.progress import Backlog, TargetProgress
 from preflight.run.state.removed_tasks import Definitions
 from preflight.run.state.triggers import Handlers, approved_causes
+from preflight.warnings import Warn
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
 
@@ -259,8 +261,8 @@ class StateRecorder:
             handler, cause = progress.implied_triggers.pop()
             progress.triggers.add((handler, cause))
             progress.maybe_changed.add(cause)
-            warning = f"{handler} is due: {cause} was changed before this run"
-            self._warn(target, progress, WriteOutcome(warnings=[warning]))
+            summary = f"{handler} is due: {cause} was changed before this run"
+            self._emit(Diagnostic(target=target, level="info", summary=summary))
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
         handlers = self._handlers.by_cause.get(event.task)
@@ -347,11 +349,13 @@ class StateRecorder:
     def _warn(self, target: str, progress: TargetProgress, outcome: WriteOutcome) -> None:
         warnings = list(outcome.warnings)
         if outcome.problem:
-            warnings.append(f"cannot save the state of {target}: {outcome.problem}")
+            warnings.append(
+                Warn.STATE_NOT_KEPT.saying(f"cannot save the state of {target}: {outcome.problem}")
+            )
         for warning in warnings:
             if warning not in progress.warnings:
                 progress.warnings.add(warning)
-                self._emit(Diagnostic(target=target, level="warning", summary=warning))
+                self._emit(warning_event(warning, target))
 
     def _write(
         self, target: str, progress: TargetProgress, *, handler_to_adopt: str = ""

@@ -8,6 +8,7 @@ from typing import TypeAlias
 
 from preflight.interfaces.target import NO_SHELL, Target
 from preflight.system.cancellation import unwrap_exception_group
+from preflight.warnings import NamedWarning, Warn
 
 Commands: TypeAlias = Mapping[str, str | Mapping[str, str]]
 """Maps a fact's name to a script, or to one script per OS family."""
@@ -16,7 +17,7 @@ _TIMEOUT_S = 30.0
 
 
 async def collect_facts(
-    target: Target, commands: Commands, warn: Callable[[str], None]
+    target: Target, commands: Commands, warn: Callable[[NamedWarning], None]
 ) -> dict[str, object]:
     """Return the target's facts, with the custom ones under ``own``.
 
@@ -31,12 +32,20 @@ async def collect_facts(
             async with asyncio.timeout(_TIMEOUT_S):
                 result = await target.exec(script)
         except TimeoutError:
-            warn(f"facts.own.{name} is null: its command timed out after {_TIMEOUT_S:g} s")
+            warn(
+                Warn.CUSTOM_FACT_FAILED.saying(
+                    f"facts.own.{name} is null: its command timed out after {_TIMEOUT_S:g} s"
+                )
+            )
             return None
         if result.exit_code == 0:
             return result.text.rstrip("\r\n")
         if result.stderr.strip():
-            warn(f"facts.own.{name} is null: {result.error_text.strip().splitlines()[-1]}")
+            warn(
+                Warn.CUSTOM_FACT_FAILED.saying(
+                    f"facts.own.{name} is null: {result.error_text.strip().splitlines()[-1]}"
+                )
+            )
         return None
 
     facts = await target.facts()

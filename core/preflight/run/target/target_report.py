@@ -19,7 +19,8 @@ from preflight.events import (
     Violation,
 )
 from preflight.events.types import UNREACHABLE
-from preflight.interfaces.target import Target, WarningNotice
+from preflight.events.warning_gate import warning_event
+from preflight.interfaces.target import Target
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight.project.playbook.scopes import Scopes
@@ -27,6 +28,7 @@ from preflight.project.templating.scope import Scope, has_template
 from preflight.project.templating.template import render
 from preflight.run.context import RunContext
 from preflight.run.target.outcomes import Outcomes
+from preflight.warnings import NamedWarning
 
 
 class TargetReport:
@@ -35,6 +37,7 @@ class TargetReport:
     def __init__(self, plan: TargetPlan, context: RunContext) -> None:
         self._plan = plan
         self._context = context
+        self._shown_warnings: set[NamedWarning] = set()
         self._name = plan.host.name
         self.start = time.monotonic()
         self.outcomes = Outcomes(plan, dry_run=context.dry_run)
@@ -107,12 +110,15 @@ class TargetReport:
         return health
 
     def emit_notices(self, target: Target) -> None:
-        """Emit the target's connection notices, each once per run."""
-        for message in target.notices:
-            if message not in self._context.shown_notices:
-                self._context.shown_notices.add(message)
-                level = "warning" if isinstance(message, WarningNotice) else "info"
-                self._context.emit(Diagnostic(target=self._name, level=level, summary=str(message)))
+        """Emit the target's connection notices: warnings once for it, the others once per run."""
+        for notice in target.notices:
+            if isinstance(notice, NamedWarning):
+                if notice not in self._shown_warnings:
+                    self._shown_warnings.add(notice)
+                    self.warn(notice)
+            elif notice not in self._context.shown_notices:
+                self._context.shown_notices.add(notice)
+                self._context.emit(Diagnostic(target=self._name, level="info", summary=notice))
 
     def not_started(self, request: CancelRequest | None) -> str:
         """Report a target that was cancelled before it started, or else left out by a halt."""
@@ -132,8 +138,8 @@ class TargetReport:
         )
         return "not_started"
 
-    def warn(self, message: str) -> None:
-        self._context.emit(Diagnostic(target=self._name, level="warning", summary=message))
+    def warn(self, warning: NamedWarning) -> None:
+        self._context.emit(warning_event(warning, self._name))
 
     def cancelled_early(self, request: CancelRequest) -> str:
         if request.by == "halt":

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from preflight.control import Stopped
 from preflight.errors import Reason
-from preflight.events import Diagnostic, Status
+from preflight.events import Status
+from preflight.events.warning_gate import warning_event
 from preflight.interfaces.effects import Touch
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -27,6 +28,7 @@ from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.results import absent_results, with_earlier_changes
 from preflight.run.task.task_run import TaskRun, resolve_task
+from preflight.warnings import NamedWarning, Warn
 
 
 class TaskPass:
@@ -101,7 +103,12 @@ class TaskPass:
         if spec.key in self._plan.skipped_by_tag:
             is_due = bool(spec.on_change) and not self.outcomes.is_untriggered(spec)
             if is_due and not self.context.dry_run:
-                self._warn(f"{spec.key} is due, but the tags leave it out: apply without them")
+                self._warn(
+                    spec,
+                    Warn.ON_CHANGE_NOT_RUN.saying(
+                        f"{spec.key} is due, but the tags leave it out: apply without them"
+                    ),
+                )
             return task_run.skip(Reason.TAG_FILTERED)
         if request is not None:
             return task_run.stopped(Stopped(request, "nothing_running"))
@@ -135,8 +142,11 @@ class TaskPass:
             )
             if not is_whole and not context.dry_run:
                 self._warn(
-                    f"{spec.key} is due from an earlier run, but the output or loop items of {key} "
-                    "may have differed in that run: check that no work is left undone"
+                    spec,
+                    Warn.EARLIER_RESULT_DIFFERS.saying(
+                        f"{spec.key} is due from an earlier run, but the output or loop items of "
+                        f"{key} may have differed in that run: check that no work is left undone"
+                    ),
                 )
         return replace(context, results=results)
 
@@ -146,8 +156,11 @@ class TaskPass:
         found = [index for index, identity in earlier if task_run.has_item(index, identity)]
         if len(found) < len(earlier) and status in ("ok", "changed", "ignored"):
             self._warn(
-                f"{spec.key} differs from the earlier run, so '{spec.register}' lacks items that "
-                "were changed then: check that no work is left undone"
+                spec,
+                Warn.EARLIER_RESULT_DIFFERS.saying(
+                    f"{spec.key} differs from the earlier run, so '{spec.register}' lacks items "
+                    "that were changed then: check that no work is left undone"
+                ),
             )
         result = task_run.result(status, changed_earlier=set(found))
         reading = self._plan.earlier_readings.get(spec.key)
@@ -155,5 +168,6 @@ class TaskPass:
             return result
         return without_differences(result, reading, task_run.report.found)
 
-    def _warn(self, message: str) -> None:
-        self.context.emit(Diagnostic(target=self._name, level="warning", summary=message))
+    def _warn(self, spec: TaskSpec, warning: NamedWarning) -> None:
+        if warning.name not in spec.ignored_warnings:
+            self.context.emit(warning_event(warning, self._name))

@@ -16,6 +16,7 @@ from preflight.interfaces.target import (
     Account,
     Become,
     ExecResult,
+    Notice,
     OnKill,
     OnLine,
     Sink,
@@ -55,7 +56,7 @@ class LocalTarget:
     def __init__(self, name: str, sudo_password: str = "") -> None:
         self.name = name
         self._sudo_password = sudo_password
-        self.notices: list[str] = []
+        self.notices: list[Notice] = []
         self._probe = Probe()
         self._facts: dict[str, object] | None = None
         self._pools: dict[Become | None, ShellPool[LocalShell]] | None = None  # while entered

@@ -8,10 +8,11 @@ from contextlib import suppress
 import msgspec
 
 from preflight.events import TargetInfo
-from preflight.interfaces.target import Account, WarningNotice
+from preflight.interfaces.target import Account
 from preflight.scripting.posix import compact
 from preflight.targets.network import network_fact
 from preflight.targets.posix.kill import LEADER_MARK, MARK
+from preflight.warnings import NamedWarning, Warn
 
 # Starting programs dominates the cost, and on a recent Linux the probe starts none. It prints once,
 # so that the reply is one packet.
@@ -130,13 +131,13 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
     overlay_root: bool = False
     """Whether changes to the root file system are kept only in memory."""
 
-    def warnings(self, name: str) -> list[WarningNotice]:
+    def warnings(self, name: str) -> list[NamedWarning]:
         """Return the warnings about the target called ``name``."""
         message = (
             f"the overlay file system will discard changes to / on {name} at the next boot: "
             "turn it off (on Raspberry Pi OS with `raspi-config`) and restart first"
         )
-        return [WarningNotice(message)] if self.overlay_root else []
+        return [Warn.CHANGES_NOT_KEPT.saying(message)] if self.overlay_root else []
 
 
 def parse_probe(text: str) -> Probe:

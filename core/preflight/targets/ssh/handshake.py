@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
-from preflight.interfaces.target import WarningNotice
+from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import (
     OPEN_ADMINISTRATIVELY_PROHIBITED,
@@ -28,6 +28,7 @@ from preflight.targets.ssh.config_commands import ProxyProcess
 from preflight.targets.ssh.hostkeys import HostKeyResult
 from preflight.targets.ssh.route import Endpoint
 from preflight.targets.ssh.tcp import Slot, connect_timeout_message, handshake_slot, open_tcp
+from preflight.warnings import Warn
 
 KEEPALIVE_S = 10.0
 """After the login, a server that is silent for two of these intervals is considered gone."""
@@ -90,7 +91,9 @@ async def log_in(login: Login, tunnel: asyncssh.SSHClientConnection | None) -> C
                 raise TargetOfflineError(f"{message}; {hint}") from exc
             await asyncio.sleep(random.uniform(*_DROPPED_WAIT_S))
         except TargetUnreachable as exc:
-            exc.notices = tuple(client.notices())  # a new host key is saved before the login
+            exc.notices = tuple(
+                map(str, client.notices())
+            )  # a new host key is saved before the login
             raise
         else:
             return client
@@ -143,12 +146,12 @@ class Client(asyncssh.SSHClient):
         )
         return f"; it sent {self._greeting!r}{busy if self._greeting in _BUSY_GREETINGS else ''}"
 
-    def notices(self) -> Iterator[str]:
+    def notices(self) -> Iterator[Notice]:
         """Yield messages for the operator about this login."""
         if self._host_key is not None and self._host_key.is_new:
             new, error = f"the host key of {self.endpoint} is new", self._host_key.save_error
             yield (
-                WarningNotice(f"{new}, and can't be saved in {error}")
+                Warn.HOST_KEY_NOT_SAVED.saying(f"{new}, and can't be saved in {error}")
                 if error
                 else f"{new}, and was saved"
             )

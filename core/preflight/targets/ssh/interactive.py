@@ -46,7 +46,7 @@ async def run_shell(host: Host, notify: Callable[[str], None]) -> None:
     try:
         connection = await connections.main()
         for notice in connection.notices:
-            notify(notice)
+            notify(str(notice))
         with raw_input_mode():
             await _relay(connection)
     finally:

@@ -16,6 +16,7 @@ from preflight.interfaces.target import (
     Become,
     ExecResult,
     Machine,
+    Notice,
     OnKill,
     OnLine,
     Sink,
@@ -57,7 +58,7 @@ class MachineSession(Machine, StagingTarget, Protocol):
 
 
 async def open_session(
-    host: Host, connections: ConnectionPool, notice: Callable[[str], None], *, heartbeat_s: float
+    host: Host, connections: ConnectionPool, notice: Callable[[Notice], None], *, heartbeat_s: float
 ) -> MachineSession:
     """Connect to ``host``, and return the session that suits the machine.
 
@@ -94,7 +95,7 @@ class PosixSession:
     def __init__(
         self,
         connections: ConnectionPool,
-        notice: Callable[[str], None],
+        notice: Callable[[Notice], None],
         heartbeat_s: float,
         sudo_password: str,
     ) -> None:

@@ -17,17 +17,18 @@ from preflight.interfaces.target import (
     ExecResult,
     FolderTarget,
     Machine,
+    Notice,
     OnKill,
     OnLine,
     Script,
     ScriptTarget,
     Source,
-    WarningNotice,
 )
 from preflight.interfaces.transfers import Part
 from preflight.project.inventory.hosts import Host
 from preflight.system.cancellation import run_shielded
 from preflight.targets.posix.kill import HEARTBEAT_S
+from preflight.warnings import Warn
 
 if TYPE_CHECKING:
     from preflight.targets.ssh.connection import ConnectionPool
@@ -58,7 +59,7 @@ class SshTarget:
 
     def __init__(self, host: Host, *, heartbeat_s: float = HEARTBEAT_S) -> None:
         self.name = host.name
-        self.notices: list[str] = []
+        self.notices: list[Notice] = []
         self._host = host
         self._heartbeat_s = heartbeat_s
         self._connections: ConnectionPool | None = None
@@ -84,7 +85,9 @@ class SshTarget:
         connections = ConnectionPool(await find_route(self._host))
         if self._host.host_key_policy == "insecure":
             self.notices.append(
-                WarningNotice("host_key_policy is insecure: the host is not verified")
+                Warn.HOST_NOT_VERIFIED.saying(
+                    "host_key_policy is insecure: the host is not verified"
+                )
             )
         try:
             self._session = await open_session(

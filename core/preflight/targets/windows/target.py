@@ -16,13 +16,13 @@ from preflight.interfaces.target import (
     Account,
     Become,
     ExecResult,
+    Notice,
     OnKill,
     OnLine,
     Script,
     ScriptTarget,
     Sink,
     Source,
-    WarningNotice,
 )
 from preflight.interfaces.transfers import Part
 from preflight.scripting.lines import LiveLines
@@ -36,6 +36,7 @@ from preflight.targets.windows.frames import chunks
 from preflight.targets.windows.link import OpenLink
 from preflight.targets.windows.session import CLOSE_S, NotDeliveredError, Session
 from preflight.targets.windows.shares import ANY_PATH, connect_share, disconnect_share, names_server
+from preflight.warnings import NamedWarning, Warn
 
 T = TypeVar("T")
 
@@ -46,7 +47,7 @@ class WindowsTarget:
     ``open_link`` is the transport, and ``notices`` are its warnings for the operator.
     """
 
-    def __init__(self, name: str, open_link: OpenLink, notices: Iterable[str] = ()) -> None:
+    def __init__(self, name: str, open_link: OpenLink, notices: Iterable[Notice] = ()) -> None:
         self.name = name
         self.info = TargetInfo()
         self.account = Account()
@@ -60,7 +61,7 @@ class WindowsTarget:
         self._opening = asyncio.Lock()
 
     @property
-    def notices(self) -> list[str]:
+    def notices(self) -> list[Notice]:
         """Warnings from the transport and from the agents."""
         from_agents = [notice for session in self._agents() for notice in session.notices]
         return [*self._notices, *from_agents]
@@ -283,17 +284,17 @@ async def _close_all(sessions: list[Session]) -> None:
         await session.close()
 
 
-async def write_filter_warnings(target: ScriptTarget, name: str) -> list[WarningNotice]:
+async def write_filter_warnings(target: ScriptTarget, name: str) -> list[NamedWarning]:
     """Return a warning unless the Unified Write Filter is known to be inactive."""
     try:
         volumes = (await target.call(scripts.load("write-filter"), {}))["volumes"]
     except TargetError as exc:
         message = f"the Unified Write Filter may discard changes on {name} at the next boot"
-        return [WarningNotice(f"{message}; its state cannot be read: {exc.message}")]
+        return [Warn.CHANGES_NOT_KEPT.saying(f"{message}; its state cannot be read: {exc.message}")]
     if not volumes:
         return []
     message = (
         f"the Unified Write Filter will discard changes to {volumes} on {name} at the next boot, "
         "except in its exclusions: run `uwfmgr filter disable` and restart first"
     )
-    return [WarningNotice(message)]
+    return [Warn.CHANGES_NOT_KEPT.saying(message)]

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from preflight.interfaces.target import WarningNotice
 from preflight.project.inventory.hosts import Host
 from preflight.targets.windows.link import Link, LinkListener
 from preflight.targets.windows.target import WindowsTarget
+from preflight.warnings import Warn
 
 
 def winrm_target(host: Host) -> WindowsTarget:
@@ -19,5 +19,7 @@ def winrm_target(host: Host) -> WindowsTarget:
         return await WinrmLink.open(config_for(host), command, listener)
 
     insecure = host.https and host.host_key_policy == "insecure"
-    warning = WarningNotice("host_key_policy is insecure: the TLS certificate is not verified")
+    warning = Warn.HOST_NOT_VERIFIED.saying(
+        "host_key_policy is insecure: the TLS certificate is not verified"
+    )
     return WindowsTarget(host.name, open_link, [warning] if insecure else [])

@@ -5,9 +5,7 @@ import pytest
 from preflight.engine.preparation import prepare
 from preflight.request import Request
 
-VARS = """vars: {mute: no, lang: 'no', z: 1.50, n: 2, dash: '-', page: {sound: off}, host: a,
-  url: 'http://{{ hots }}/', proxy: '{{ my_proxy }}', pw: secret:db}
-"""
+VARS = "vars: {lang: 'no', z: 1.50, n: 2, dash: '-', page: {sound: off}, pw: secret:db}\n"
 
 
 def warnings(folder, tasks):
@@ -21,14 +19,10 @@ def warnings(folder, tasks):
 @pytest.mark.parametrize(
     ("expression", "expected"),
     [
-        ("{'a': [mute]} | tojson", 'mute becomes the text "no"'),
-        ("page | to_nice_json", "page.sound becomes"),
         ("lang | default([]) | join(' ')", "lang is text, so join separates"),
         ("[[lang, z] | join(','), page | join(',')]", None),
         ("z * 2", "write z | float"),
-        ("url | default('x')", "did you mean 'host'"),
         ("facts.os.famly | d('x')", "did you mean 'family'"),
-        ("[lang, mute | bool, z] | tojson", None),
         ("[z | float * n, dash * 3]", None),
         ("[proxy | d(1), hosts | d(1), facts.own.x | d(1)]", None),
     ],

@@ -171,9 +171,8 @@ def test_repeated_tag_flags_accumulate() -> None:
     assert (args.tags, args.skip_tags) == (["a", "b", "c"], ["x", "y"])
 
 
-def test_empty_tags_select_every_task_with_a_warning(capsys):
+def test_empty_tags_select_every_task():
     assert parse(["check", "p.yml", "--tags", ""], "preflight").tags == []
-    assert "warning: an empty --tags is ignored" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("name", ["apply", "check", "exec", "health"])

@@ -62,7 +62,7 @@ def test_flags_of_other_tools_select_nothing_unexpected(flags_by_command):
         given = ["--apply"] if command == "plugin run" else []
         for word in " ".join(OTHER_TOOLS.values()).split():
             with suppress(SpellingError):
-                flag = spell_out([word, *given], command, flags).argv[0]
+                flag = spell_out([word, *given], command, flags)[0]
                 changes_nothing = command in ("check", "health") and flag == "--checksum"
                 if flag != word and flag not in HARMLESS.get(word, ()) and not changes_nothing:
                     surprises.add((command, word, flag))
@@ -90,7 +90,7 @@ def test_no_abbreviation_lifts_a_safeguard(flags_by_command):
             seen.add(flag)
             for word in (flag[:end] for end in range(3, len(flag))):
                 with suppress(SpellingError):
-                    assert spell_out([word], command, flags).argv != [flag]
+                    assert spell_out([word], command, flags) != [flag]
     assert seen == SAFEGUARD_FLAGS
 
 
@@ -128,6 +128,7 @@ def test_refusal_says_what_to_write(line, hint, capsys):
     ("line", "word", "flag"),
     [
         ("apply p.yml {} 3", "--conc", "--concurrency"),
+        ("apply p.yml {} wait", "--i", "--if-busy"),
         ("apply p.yml {}", "--checks", "--checksum"),
         ("check p.yml {}", "--check", "--checksum"),
         ("plugin run p {}", "--check", "--checksum"),
@@ -135,12 +136,9 @@ def test_refusal_says_what_to_write(line, hint, capsys):
         ("state diff p.yml {} a=b", "--v", "--var"),
     ],
 )
-def test_other_abbreviations_work_and_warn(line, word, flag, capsys):
+def test_other_abbreviations_work(line, word, flag):
     in_full = parse(line.format(flag).split(), "preflight")
-    assert capsys.readouterr().err == ""
     assert parse(line.format(word).split(), "preflight") == in_full
-    warning = capsys.readouterr().err
-    assert warning.endswith(f": warning: {word} is read as {flag}; write it in full\n")
 
 
 @pytest.mark.parametrize(

@@ -29,6 +29,7 @@ from preflight.modules.support.transfer.tree import (
 from preflight.redaction import is_private_mode
 from preflight.scripting.posix import owner_warning
 from preflight.text import format_bytes
+from preflight.warnings import NamedWarning
 
 _MAX_CHANGES = 200
 
@@ -322,7 +323,7 @@ class SyncPlan:
         label = f"{self._path} (owner of new files)"
         return shown_owner(label, self._dest.heir, self._dest.heir_name)
 
-    def owner_warnings(self, after: Tree) -> list[str]:
+    def owner_warnings(self, after: Tree) -> list[NamedWarning]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""
         lost = [
             (name, old.uid)

@@ -97,6 +97,6 @@ async def test_error_names_each_invalid_certificate(tmp_path: Path) -> None:
 def test_a_site_that_falls_to_another_sites_worker_is_warned_about() -> None:
     targets = plans(a="berlin", b="Berlin", c="Berlin", d="")
     (warning,) = site_warnings(targets, {"w1": {"berlin"}, "w2": {"paris"}})
-    assert "'Berlin'" in warning
-    assert "from berlin, paris" in warning
+    assert "'Berlin'" in warning.text
+    assert "from berlin, paris" in warning.text
     assert site_warnings(targets, {"w1": {"berlin"}, "general": set()}) == []

@@ -69,20 +69,18 @@ def test_what_is_not_carried_over_is_named_once(tmp_path: Path) -> None:
         "[all:vars]\n"
         "ansible_become=true\n"
         "ansible_password={{ lookup('env', 'PW') }}\n"
-        "title={{ inventory_hostname | upper }}\n"
+        "title={% if a %}b{% endif %}\n"
         "page=map # for now\n"
         "colour='dark #2' # fine\n"
         "fine={{ target.groups }}\n",
     )
     assert [host.name for host in project.hosts] == ["pc1", "pc2"]
     expected = [
-        "1: ansible_python_interpreter is not carried over",
-        "1: -C in ansible_ssh_extra_args is not carried over",
         "2: ansible_connection=docker is not supported, only ssh, winrm and local; left out: box1",
         "3: ProxyCommand in ansible_ssh_common_args is not supported: use ProxyJump; left out: far",
         "5: ansible_become is not carried over: set become in the playbook",
         "6: ansible_password is not carried over: a template here can only name another",
-        "7: title uses inventory_hostname, which variables lack here; write target.name",
+        "7: title uses {% … %}, which stays text in a variable",
         "8: the value of page has a comment: move the comment to its own line",
     ]
     pairs = zip(warnings(project), expected, strict=True)

@@ -155,10 +155,8 @@ def test_row_limit(tmp_path):
 
 
 @pytest.mark.parametrize("cell", ["1,5", "-0,75", "1.23457E+11", "1,5E+00"])
-def test_number_in_spreadsheet_notation_is_kept_with_a_warning(tmp_path, cell):
+def test_number_in_spreadsheet_notation_stays_text(tmp_path, cell):
     assert read(tmp_path, f"name;scale\na;{cell}\nb;{cell}\n")[1].vars == {"scale": cell}
-    (warning,) = warnings(tmp_path)
-    assert warning.startswith(f"2: scale: '{cell}' is text, not a number")
 
 
 def test_title_does_not_decide_the_delimiter(tmp_path):

@@ -68,15 +68,16 @@ def test_the_more_specific_place_wins_and_maps_are_merged(tmp_path: Path) -> Non
 @pytest.mark.parametrize(
     ("name", "text", "expected"),
     [
-        ("group_vars/Lobby.yml", "", "there is no group 'Lobby'; did you mean 'lobby'?"),
+        ("group_vars/Lobby.yml", "", "upper or lower case: did you mean 'lobby'?"),
         ("host_vars/b.yml.txt", "", "because of its extension: rename it to b.yml"),
-        ("host_vars/b/x.yml.txt", "", "because of its extension"),
         ("group_vars/site.yaml", "", "is ignored in favour of site.yml"),
         ("group_vars/all.yml", "$ANSIBLE_VAULT;1.1;AES256\n30", "encrypted with Ansible Vault"),
         ("host_vars/b.yml", "ansible_host: 127.0.0.1", "ansible_host has no effect"),
     ],
 )
-def test_nothing_is_ignored_in_silence(tmp_path: Path, name: str, text: str, expected: str) -> None:
+def test_file_that_is_meant_for_us_is_not_ignored_in_silence(
+    tmp_path: Path, name: str, text: str, expected: str
+) -> None:
     project = load(tmp_path, {name: text, "group_vars/site.yml": "", "group_vars/README.md": ""})
     assert [(item.file, expected in item.message) for item in project.warnings] == [
         (str(tmp_path / name), True)
@@ -100,3 +101,9 @@ def test_errors(
     with pytest.raises(ConfigError) as caught:
         load(tmp_path, files, CONFIG.replace(*change))
     assert [expected in str(problem) for problem in caught.value.problems] == [True]
+
+
+def test_files_of_another_inventory_draw_no_warning(tmp_path: Path) -> None:
+    files = {"group_vars/lobby2.yml": "a: 1", "host_vars/c/x.yml": "a: 1"}
+    files["host_vars/b.yml"] = "ansible_managed: ours"
+    assert load(tmp_path, files).warnings == []

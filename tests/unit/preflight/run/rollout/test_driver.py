@@ -449,11 +449,10 @@ async def test_a_resumed_target_is_not_excused_as_already_unhealthy(project):
     assert (await fleet.run(), fleet.changed) == (1, ["k2"])
 
 
-def test_warns_if_the_first_wave_is_empty_or_nothing_is_proved(project):
+def test_warns_if_the_first_wave_is_empty(project):
     plan = plan_waves(RolloutOptions(waves="lobby,rest"), project, ["k0", "k1"], ())
-    empty, unproved = rollout_warnings(plan, has_health=False)
-    assert "'lobby' has no target" in empty
-    assert "a wave passes if its tasks succeed" in unproved
+    (empty,) = rollout_warnings(plan)
+    assert "'lobby' has no target" in empty.text
 
 
 @pytest.mark.parametrize("concurrency", [1, 32])
@@ -723,4 +722,4 @@ async def test_warns_if_it_cannot_begin_with_the_broken_target(project):
 @pytest.mark.parametrize("unproven", [[], ["k1"]])
 def test_a_retry_warns_of_passed_targets_only_if_another_needs_a_fix(project, unproven):
     plan = plan_waves(RolloutOptions(waves="1"), project, NAMES, unproven, passed=["k0"])
-    assert len(rollout_warnings(plan, has_health=True)) == len(unproven)
+    assert len(rollout_warnings(plan)) == len(unproven)

@@ -296,7 +296,7 @@ async def test_trigger_under_a_name_that_is_gone_is_reported(
         paths, DIGESTS, root=tmp_path, current=current, inventory=inventory, targets=targets
     )
     expected = [f"on_change tasks are still due on pc (restart), but {missing}"] if missing else []
-    assert [warning.partition(" was not found")[0] for warning in warnings] == expected
+    assert [warning.text.partition(" was not found")[0] for warning in warnings] == expected
 
 
 async def test_mark_of_a_killed_command_outlasts_a_run_that_leaves_it_out(tmp_path):
@@ -417,7 +417,7 @@ async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
     (warning,) = abandoned_triggers(
         paths, DIGESTS, root=tmp_path, current="site.yml", inventory=["a", "b"], targets=["b"]
     )
-    assert "due on b (restart), but playbook gone.yml was not found" in warning
+    assert "due on b (restart), but playbook gone.yml was not found" in warning.text
 
 
 async def test_loop_keeps_its_progress_when_it_fails(tmp_path):
