@@ -97,6 +97,7 @@ class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
     name: str
     at: str
     run_id: str
+    playbook: str = ""  # empty in the ledgers of earlier releases
 
 
 class Run(NamedTuple):
@@ -173,7 +174,9 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         if event.basis is not None:
             self._add(replace(_entry_for(run, event), differs=True, incomplete=Cause.DIED))
             for claim, value in event.claims.items():
-                self.writes[claim] = Write(value, self.step, event.name, event.ts, run.run_id)
+                self.writes[claim] = Write(
+                    value, self.step, event.name, event.ts, run.run_id, run.playbook
+                )
 
     def finish_task(self, run: Run, event: TaskFinished) -> None:
         """Record a task's result. The first branch that applies decides."""

@@ -200,10 +200,19 @@ def _it_was_overwritten(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
         is_foreign_edit = claim in shared_files and write.run_id != entry.run_id
         if is_foreign_edit or write.value != values.get(claim, write.value):
             overwritten = Uncertainty(
-                Cause.OVERWRITTEN, at=write.at, run_id=write.run_id, detail=write.name
+                Cause.OVERWRITTEN,
+                at=write.at,
+                run_id=write.run_id,
+                detail=_writer(write, task.playbook.name),
             )
             return found._replace(uncertainty=overwritten)
     return None
+
+
+def _writer(write: Write, playbook: str) -> str:
+    """Name the task that made a write. Its name alone says little if it is in another playbook."""
+    is_elsewhere = write.playbook not in ("", playbook)
+    return f"{write.playbook} (task {write.name!r})" if is_elsewhere else write.name
 
 
 # Why a task that a run found up to date may no longer be. The first rule that applies decides.

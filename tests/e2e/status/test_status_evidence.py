@@ -120,10 +120,11 @@ def test_a_renamed_playbook_is_followed_and_a_deleted_one_forgotten(site):
 
 
 def test_a_playbook_that_undoes_another_is_noticed(site):
-    site.write("other.yml", "tasks: [{name: Undo, file: {dest: page, content: x}}]")
+    site.write("other.yml", "tasks: [{name: Page, file: {dest: page, content: x}}]")
     site.apply()
     site.run("apply", "other.yml")
     assert verdict(site) == (None, {"overwritten": ["page"]})
+    assert "Page may have been undone by other.yml (task 'Page')" in site.run("status")
 
 
 NOTE = {"file": {"dest": "{{ here }}/d/note", "content": "x"}}
