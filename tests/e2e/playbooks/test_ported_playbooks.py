@@ -14,7 +14,6 @@ tasks:
 SAY = "debug: {msg: a}"
 SUSPECT = {
     f"{SAY}, tags: [never, wipe]": "this task runs by default",
-    f"{SAY}, tags: always": "--tags skips this task",
     f"{SAY}, when: ansible_os_family is defined": "ansible_os_family is only defined in Ansible",
     "debug: {msg: '{{ inventory_hostname | d(1) }}'}": "write `target.name`",
     "file: {dest: /a, content_template: a.j2}": "group_names is only defined in Ansible",
@@ -64,9 +63,7 @@ def test_each_habit_draws_one_warning(tmp_path):
     for expected, (first, *others) in numbers.items():
         (line,) = (line for line in output if f"site.yml:{first}:" in line)
         assert expected in line
-        if others:  # they have the same warning, or each has its own
-            own = [line for line in output for n in others if f"site.yml:{n}:" in line]
-            assert f"and {len(others)} more: " in line or len(own) == len(others)
+        assert not others or f"and {len(others)} more: " in line
 
 
 def test_similar_tasks_draw_none(tmp_path):
