@@ -12,6 +12,7 @@ from collections import Counter
 from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import TaskContext
+from preflight.warnings import NamedWarning, Warn
 
 _OLD_VALUE = "(old value hidden)"
 
@@ -46,11 +47,11 @@ def hidden(change: Change, *, can_show: bool = True) -> Change:
     )
 
 
-def readable_secret_warning(path: str, *, windows: bool) -> str:
+def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:
     problem = f"{path} gets a secret, but every account can read it"
     if windows:
-        return f"{problem}: set access and only_access on its folder"
-    return f"{problem}: set mode: '0600', or another explicit mode"
+        return Warn.READABLE_SECRET.saying(f"{problem}: set access and only_access on its folder")
+    return Warn.READABLE_SECRET.saying(f"{problem}: set mode: '0600', or another explicit mode")
 
 
 def without_context(change: Change) -> Change:

@@ -46,7 +46,9 @@ async def test_debloat_matches_store_names_and_tolerates_an_unremovable_app(benc
 @pytest.mark.parametrize("hide", [False, True])
 async def test_taskbar_before_the_first_sign_in_warns_only_if_it_should_hide(bench, hide):
     warnings = []
-    bench.change_context(folder=ACTIONS / "windows-shell", on_warning=warnings.append)
+    bench.change_context(
+        folder=ACTIONS / "windows-shell", on_warning=lambda warning: warnings.append(str(warning))
+    )
     task = tasks_of("windows-shell")["Hide or show the taskbar"]["registry"]
     args = render(task, Scope(vars={"user": "", "taskbar_auto_hide": hide}))
     assert not (await bench.check("registry", **args)).needs_change

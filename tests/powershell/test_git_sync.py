@@ -79,7 +79,7 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     (source / ".gitattributes").write_text("a.txt filter=lfs\n")
     commit(f"version https://git-lfs.github.com/spec/v1\noid sha256:{'0' * 64}\nsize 9\n")
     warnings = []
-    bench.change_context(on_warning=warnings.append)
+    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
     await sync(SUBMODULES="", LFS="")
     assert ["set submodules: true" in warning for warning in warnings] == [True, False] * 2
     assert "set lfs: true" in warnings[1]

@@ -121,7 +121,7 @@ async def test_does_not_discard_a_stored_password(bench, machine):
 
 async def test_run_as_keeps_a_stored_password_or_warns(bench, machine):
     warnings = []
-    bench.change_context(on_warning=warnings.append)
+    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
     job = {**DAILY, "run_as": "kiosk"}
     await bench.converge("user", name="kiosk")
     await bench.converge("scheduled_task", **job)

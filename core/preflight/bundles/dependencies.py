@@ -188,7 +188,7 @@ class Dependencies:
             if gets_full_path:
                 self._warn(task, message)
 
-        paths = {lookup.find(name, warn)}
+        paths = {lookup.find(name, lambda warning: warn(warning.text))}
         if bundled_name(name):  # it may be meant on the target
             if any(map(packed.exists, paths)):
                 warn(f"{name} is not bundled: if the plugin reads it, write a relative path")

@@ -145,6 +145,7 @@ from preflight.sources.digests import file_digest
 from preflight.system import packed
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
+from preflight.warnings import NamedWarning, Warn
 
 _NAMED_FILES = 3
 
@@ -284,16 +285,15 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
 
     def warnings(
         self, params: ArchiveParams, state: ArchiveState | None, diff: Diff, _ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         if state is None or not diff.changes:
             return []
         fix = "if that is wrong, set encoding, such as cp850"
-        warnings = [
-            f"{state.archive.name} has names of unknown encoding, such as {name!r}: {fix}"
-            for name, member in state.members.items()
-            if member.is_guessed
-        ][:1]
-        return warnings
+        guessed = [name for name, member in state.members.items() if member.is_guessed]
+        if not guessed:
+            return []
+        problem = f"{state.archive.name} has names of unknown encoding, such as {guessed[0]!r}"
+        return [Warn.ARCHIVE_ENCODING_GUESSED.saying(f"{problem}: {fix}")]
 
     async def savings(
         self, _params: ArchiveParams, state: ArchiveState | None, ctx: TaskContext
@@ -361,7 +361,9 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             await self.extract(state, staged.root, ctx)
             digests = await folders_of(ctx).digests(staged.root, [part.name for part in files])
         except ModuleError as exc:
-            ctx.warn(f"unpacking through the controller instead of on the target: {exc.message}")
+            ctx.output(
+                "out", f"unpacking through the controller instead of on the target: {exc.message}"
+            )
             return False
         return digests == list(state.folder.plan.files.values())
 

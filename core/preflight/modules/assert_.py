@@ -36,6 +36,7 @@ from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.project.nested import as_dict
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition
+from preflight.warnings import Warn
 
 _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
 
@@ -66,7 +67,11 @@ class AssertModule:
                     f"{condition} is a list or a map: test its length, or list conditions"
                 )
             if isinstance(value, str) and _COMPARISON.search(value) and value not in condition:
-                ctx.warn(f"{condition} is text, which is not evaluated: list the conditions here")
+                ctx.warn(
+                    Warn.CONDITION_NOT_EVALUATED.saying(
+                        f"{condition} is text, which is not evaluated: list the conditions here"
+                    )
+                )
             # The value may come from the target, so it is tested as data.
             if not evaluate_condition("value", Scope(item={"value": value})):
                 advice = "" if params.fail_msg is None else f": {as_text(params.fail_msg)}"

@@ -86,6 +86,7 @@ from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import NEED, assign, expect, padded
 from preflight.modules.support.transfer.posix import PROLOGUE
 from preflight.project.nested import texts_in
+from preflight.warnings import Warn
 
 _User = Annotated[
     str, Meta(pattern=r"^[^-:\x00-\x1f][^:\x00-\x1f]*$", description="an account name")
@@ -201,12 +202,20 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if params.ensure == "present":
             for key in _desired_keys(params):
                 if obstacle := key.obstacle():
-                    ctx.warn(f"{key.fingerprint} {obstacle}")
+                    ctx.warn(Warn.SSH_KEY_IGNORED.saying(f"{key.fingerprint} {obstacle}"))
                 for host in key.ignored_hosts():
-                    ctx.warn(f"{key.fingerprint}: sshd ignores {host!r} in from: remove the space")
+                    ctx.warn(
+                        Warn.SSH_KEY_IGNORED.saying(
+                            f"{key.fingerprint}: sshd ignores {host!r} in from: remove the space"
+                        )
+                    )
         if state.is_home_shared:
             hint = "correct its owner and mode with the 'directory' module"
-            ctx.warn(f"sshd ignores the keys while others may write to {state.home}: {hint}")
+            ctx.warn(
+                Warn.SSH_KEY_IGNORED.saying(
+                    f"sshd ignores the keys while others may write to {state.home}: {hint}"
+                )
+            )
         return result
 
     async def inspect(self, params: AuthorizedKeyParams, ctx: TaskContext) -> KeyFile:

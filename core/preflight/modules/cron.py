@@ -20,7 +20,11 @@ Each job is marked with the comment `# preflight: NAME`. If the crontab already 
 or a job of that name from Ansible, the task takes it over instead of adding a second one. It also
 restores a job that someone has commented out.
 
-`job` runs in `sh`, with a short `PATH`. The task escapes `%`, which cron treats specially.
+`job` runs in `sh`, with a short `PATH`. That is often not Bash, so write `>FILE 2>&1` and not
+`&>FILE`. The task escapes `%`, which cron treats specially.
+
+If `schedule` has both a day of the month and a weekday, cron runs the job when *either* matches.
+So `0 3 1 * mon` means the first of the month, and every Monday.
 
 A range cannot span midnight, so write the night as `22-23,0-6`.
 
@@ -57,8 +61,9 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
-from preflight.modules.support.shell_syntax import bare_programs, bash_syntax
+from preflight.modules.support.shell_syntax import bare_programs
 from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_COMMAND_BYTES = 990  # cron rejects the whole file for a command of about 1000 bytes
 _NICKNAMES = ("reboot", "hourly", "daily", "midnight", "weekly", "monthly", "yearly", "annually")
@@ -82,7 +87,6 @@ need crontab id
 _INSPECT = """
 echo "account=${user:-$(id -un)}"
 [ -z "$user" ] || id -u "$user" >/dev/null 2>&1 || echo unknown_account=true
-/bin/sh -c '[ -z "$BASH_VERSION" ]' || echo sh_is_bash=true
 # Debian's cron searches only /usr/bin and /bin, unless PAM gives it a PATH, as on Ubuntu.
 if [ -e /etc/debian_version ] && ! grep -qs '^PATH=' /etc/environment; then
   for file in /usr/local/sbin/* /usr/local/bin/* /usr/sbin/* /sbin/*; do
@@ -179,7 +183,6 @@ class Crontab(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     account: str
     unknown_account: bool = False
-    sh_is_bash: bool = False
     off_path: str = ""  # a program of the job that cron's default PATH lacks
 
 
@@ -305,12 +308,12 @@ def _shown(lines: list[str]) -> str | None:
     return text.encode(errors="surrogateescape").decode(errors="replace") or None
 
 
-def _is_set(variable: str, params: CronParams, crontab: Crontab, ctx: TaskContext) -> bool:
-    """Return whether the job's crontab overrides a default of cron, or a task will make it."""
-    if re.search(rf"(?m)^\s*{variable}\s*=(?!\W*/bin/sh\b)", crontab.text):
+def _sets_path(params: CronParams, crontab: Crontab, ctx: TaskContext) -> bool:
+    """Return whether the job's crontab sets ``PATH``, or a task will make it."""
+    if re.search(r"(?m)^\s*PATH\s*=", crontab.text):
         return True
     return any(
-        claim.subject[:2] == ("cron variable", variable) and claim.subject[-1] == params.file
+        claim.subject[:2] == ("cron variable", "PATH") and claim.subject[-1] == params.file
         for effects in ctx.planned_effects()
         for claim in effects.claims or ()
     )
@@ -341,24 +344,23 @@ class CronModule(StateModule[CronParams, Crontab]):
             text=text,
             account=values["account"],
             unknown_account="unknown_account" in values,
-            sh_is_bash="sh_is_bash" in values,
             off_path=values.get("off_path", ""),
         )
 
     def warnings(
         self, params: CronParams, crontab: Crontab, _diff: Diff, ctx: TaskContext
-    ) -> list[str]:
-        """Warn about a job that works in a terminal, but not with cron's shell and PATH."""
-        if params.ensure == "absent" or not params.job:
+    ) -> list[NamedWarning]:
+        """Warn about a job that works in a terminal, but not with cron's PATH."""
+        if params.ensure == "absent" or not (params.job and crontab.off_path):
             return []
-        found: dict[str, str] = {}  # by the variable that would solve it
-        if (syntax := bash_syntax(params.job)) and not crontab.sh_is_bash:
-            fix = "write >FILE 2>&1" if syntax == "&>" else "write [ … ]"
-            found["SHELL"] = f"job: {syntax} needs Bash, but cron runs it in sh: {fix}"
-        if crontab.off_path and not _MAY_SET_PATH.search(params.job):
-            name = crontab.off_path.rpartition("/")[2]
-            found["PATH"] = f"job: {name} is not in cron's PATH: write {crontab.off_path}"
-        return [text for name, text in found.items() if not _is_set(name, params, crontab, ctx)]
+        if _MAY_SET_PATH.search(params.job) or _sets_path(params, crontab, ctx):
+            return []
+        name = crontab.off_path.rpartition("/")[2]
+        return [
+            Warn.NOT_IN_CRON_PATH.saying(
+                f"job: {name} is not in cron's PATH: write {crontab.off_path}"
+            )
+        ]
 
     def diff(self, params: CronParams, crontab: Crontab) -> Diff:
         is_present = params.ensure == "present"
@@ -405,17 +407,12 @@ class CronModule(StateModule[CronParams, Crontab]):
         return Applied()
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     name = str(task.params.get("variable"))
     if re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
-        yield f"cron does not expand ${name}, so the old value is lost: write the whole value"
-    elif name in ("PATH", "XAUTHORITY", "XDG_RUNTIME_DIR") and "$" in str(task.params.get("value")):
-        yield f"cron does not expand $ in the value of {name}: write the whole value"
-    if re.fullmatch(r"(\S+\s+){2}\d\S*\s+\S+\s+\w\S*", str(task.params.get("schedule"))):
-        fix = "test the weekday in job, or write two jobs if that is intended"
-        yield f"cron runs the job when either the day of the month or the weekday matches: {fix}"
-    if re.match(r"root\s", str(task.params.get("job"))):
-        yield "job begins with an account, which would run as a command: set it in 'user'"
+        yield Warn.UNEXPANDED_VARIABLE.saying(
+            f"cron does not expand ${name}, so the old value is lost: write the whole value"
+        )
 
 
 def _effects(args: Args) -> Effects:

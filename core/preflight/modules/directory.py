@@ -27,7 +27,6 @@ The account does not become the owner in these cases:
 from __future__ import annotations
 
 import posixpath
-import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Literal
@@ -70,13 +69,12 @@ from preflight.modules.support.params import (
     refuse_windows_path,
     validate_access,
 )
-from preflight.modules.support.permissions import Permissions, reserved_warning
+from preflight.modules.support.permissions import Permissions
 from preflight.modules.support.script_output import assign
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.project.playbook.model import TaskSpec
-from preflight.redaction import is_private_mode
+from preflight.warnings import NamedWarning, Warn
 
-_HIDDEN_IN_HOME = re.compile(r"/(home|Users)/(?!root/)[^/]+/\.")
 # The target repeats the test, because only it can resolve links in the parents.
 _GUARD = r"""
 refuse() { echo "it {message}" >&2; exit 3; }
@@ -173,17 +171,6 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             footprint=state.footprint_of_creation,
         )
 
-    def warnings(
-        self, params: DirectoryParams, state: PathState, _diff: Diff, _ctx: TaskContext
-    ) -> Sequence[str]:
-        """Warn if an account is locked out of an existing folder such as its ``.cache``."""
-        permissions = params.permissions
-        if params.ensure == "absent" or permissions.owner or permissions.group:
-            return []
-        is_locked = state.uid == "0" and is_private_mode(permissions.mode)
-        is_accounts = _HIDDEN_IN_HOME.search(state.real_path)
-        return [reserved_warning(params.path)] if is_locked and is_accounts else []
-
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
@@ -236,13 +223,15 @@ def _removal_guard(path: str) -> str:
     return assign(parent=parent, name=name, full="") + guard
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     yield from lint_wildcard(task.params, "path")
     with suppress(ValueError):  # a template, or reported as an error
         mode = parse_mode(str(task.params.get("mode"))) or 0
         if unsearchable := ((mode & 0o444) >> 2) & ~mode:
             fix = f'write "{mode | unsearchable:04o}"'
-            yield f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}"
+            yield Warn.FOLDER_NOT_SEARCHABLE.saying(
+                f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}"
+            )
 
 
 def _trial(machine: Machine) -> Trial:

@@ -110,6 +110,7 @@ from preflight.modules.support.transfer.staging import folders_of, staged_name
 from preflight.modules.support.web.urls import display_url, parse_url
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
+from preflight.warnings import NamedWarning, Warn
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
 _NOT_A_PAGE = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
@@ -212,7 +213,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
 
     def warnings(
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         return params.permissions.write_warnings(params.dest, state, ctx) if diff.steps else []
 
     def redact(
@@ -302,7 +303,11 @@ async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
     is_page = response.header("content-type").lower().startswith("text/html")
     if is_page and not params.sha256 and _NOT_A_PAGE.search(params.dest):
         problem = f"the server sent a web page for {params.dest}, perhaps for a login"
-        ctx.warn(f"{problem}, and later runs keep it: check url, and set checksum")
+        ctx.warn(
+            Warn.DOWNLOAD_IS_WEB_PAGE.saying(
+                f"{problem}, and later runs keep it: check url, and set checksum"
+            )
+        )
     return actual
 
 

@@ -305,14 +305,16 @@ class FileModule(StateModule[DesiredFile, PathState]):
 
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         if not diff.steps:
             return []
         general = file.permissions.write_warnings(file.path, state, ctx)
         full_disk = self._check_space(file, state, ctx)
         return [*general, *full_disk, *self._content_warnings(file, state, ctx)]
 
-    def _check_space(self, file: DesiredFile, state: PathState, ctx: TaskContext) -> list[str]:
+    def _check_space(
+        self, file: DesiredFile, state: PathState, ctx: TaskContext
+    ) -> list[NamedWarning]:
         """Raise if the disk is too full, or return a warning if an earlier task may make room."""
         if file.content is None or has_leftover(state):  # an unknown part has arrived
             return []
@@ -321,20 +323,32 @@ class FileModule(StateModule[DesiredFile, PathState]):
         except ModuleError as exc:
             if not ctx.unapplied:
                 raise
-            return [f"{exc.message}, unless an earlier task does"]
+            return [Warn.LOW_DISK_SPACE.saying(f"{exc.message}, unless an earlier task does")]
         return []
 
-    def _content_warnings(self, file: DesiredFile, state: PathState, ctx: TaskContext) -> list[str]:
+    def _content_warnings(
+        self, file: DesiredFile, state: PathState, ctx: TaskContext
+    ) -> list[NamedWarning]:
         if file.is_pointer:
-            return [f"{file.params.src} is only a Git LFS pointer: {LFS_FIX}"]
+            return [
+                Warn.LFS_POINTER.saying(f"{file.params.src} is only a Git LFS pointer: {LFS_FIX}")
+            ]
         if file.has_private_source and not (state.private or is_windows(ctx)):
             problem = f"the source of {file.path} is private, but every account can read the copy"
-            return [f'{problem}: set mode: "0600", or "0644" if that is intended']
+            return [
+                Warn.PRIVATE_SOURCE.saying(
+                    f'{problem}: set mode: "0600", or "0644" if that is intended'
+                )
+            ]
         sets_only_permissions = file.content is None and (file.permissions or file.params.access)
         # An earlier task of a dry run may create the file.
         if sets_only_permissions and not (file.params.create_only or ctx.unapplied):
             fix = "check the path, or set create_only: true if that is intended"
-            return [f"{file.path} does not exist, so an empty file is created: {fix}"]
+            return [
+                Warn.MISSING_FILE_CREATED.saying(
+                    f"{file.path} does not exist, so an empty file is created: {fix}"
+                )
+            ]
         return []
 
     def forecast(
@@ -418,7 +432,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
 
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         warnings = list(super().warnings(file, state, diff, ctx))
         if file.cannot_run(state, ctx) and not state.becomes_executable:
             warnings.append(_not_executable_warning(file.path))
@@ -531,9 +545,9 @@ def _render_template(name: str, data: bytes, ctx: TaskContext) -> bytes:
         raise PreflightError(exc.reason, f"content_template {name}: {exc.message}") from exc
 
 
-def _not_executable_warning(path: str) -> str:
+def _not_executable_warning(path: str) -> NamedWarning:
     problem = f"the source of {path} is executable, but this task cannot make the copy so"
-    return f"{problem}: run chmod +x there, or chmod -x in the source"
+    return Warn.NOT_EXECUTABLE.saying(f"{problem}: run chmod +x there, or chmod -x in the source")
 
 
 def _lacks_hash(file: DesiredFile, state: PathState) -> bool:
@@ -564,17 +578,13 @@ def _diff_absent(path: str, state: PathState) -> Diff:
     return Diff(changes=changes, message=f"{path} would be removed", reusable=True, removes=[path])
 
 
-def _lint(task: TaskSpec) -> Iterator[NamedWarning | str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     params, content = task.params, str(task.params.get("content"))
     yield from lint_wildcard(params, "dest")
-    if params.get("ensure") == "absent":
-        for name in (*_SOURCES, "create_only"):
-            if params.get(name) not in (None, False):
-                yield f"ensure: absent removes the file and ignores {name}: remove one of them"
     if str(params.get("src")).endswith(".j2") and not str(params.get("dest")).endswith(".j2"):
-        yield "src is copied as it is: write content_template to render a template"
-    if content.endswith("\\n") and "\n" not in content:
-        yield "content ends with a literal \\n: use double quotes for a newline"
+        yield Warn.TEMPLATE_COPIED.saying(
+            "src is copied as it is: write content_template to render a template"
+        )
     if tag := _BLOCK_TAG.search(content):
         fix = "move the text to a file, and name that in content_template"
         yield Warn.INLINE_TEMPLATE_TAG.saying(

@@ -135,6 +135,7 @@ from preflight.modules.support.script_output import expect
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.support.validator import check_validator, expect_valid
 from preflight.redaction import redact_content, without_context
+from preflight.warnings import NamedWarning, Warn
 
 _Pattern = Annotated[
     str, Meta(pattern=r"^[^\r\n\x00]*[^\s\x00][^\r\n\x00]*$", description="one non-empty line")
@@ -269,7 +270,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         result = await super().check(args, ctx)
         state = cast("TextFile", result.state)
         for warning in state.edited.warnings:
-            ctx.warn(f"{state.path}: {warning}")
+            ctx.warn(warning.with_text(f"{state.path}: {warning.text}"))
         return result
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
@@ -304,20 +305,32 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
 
     def warnings(
         self, params: FileLineParams, state: TextFile, diff: Diff, ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         path, file = params.path, state.file
         if moved := _MOVED.match(file.content or b""):
-            return [f"{path} says that it has moved to {moved[1].decode()}: edit that file"]
+            return [
+                Warn.FILE_HAS_MOVED.saying(
+                    f"{path} says that it has moved to {moved[1].decode()}: edit that file"
+                )
+            ]
         if not diff.changes:
             return []
         warnings = Permissions().write_warnings(path, file, ctx)
         is_intended = params.create or _DROP_IN.search(path)
         if file.kind == "missing" and not (is_intended or _may_appear(file, ctx)):
             fix = "check the path, or set create: true if that is intended"
-            warnings.append(f"{path} does not exist, so the edit creates it: {fix}")
+            warnings.append(
+                Warn.MISSING_FILE_CREATED.saying(
+                    f"{path} does not exist, so the edit creates it: {fix}"
+                )
+            )
         if _exposes_secret(params, file, ctx):
             fix = 'first add a file task with mode: "0600" and create_only: true'
-            warnings.append(f"{path} gets a secret, but its mode lets every account read it: {fix}")
+            warnings.append(
+                Warn.READABLE_SECRET.saying(
+                    f"{path} gets a secret, but its mode lets every account read it: {fix}"
+                )
+            )
         return warnings
 
     def forecast(

@@ -79,6 +79,7 @@ from preflight.modules.windows.firewall_rule import (
     open_ports_warning,
 )
 from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 _MAX_UNSAVED = 10
 _INSPECT = f"""{NEED}
@@ -153,16 +154,23 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
 
     def warnings(
         self, rule: Rule, state: FirewallState, diff: Diff, _ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         found = [open_ports_warning(rule.name)] if rule.opens_everything else []
         if rule.entries and state.firewall.note:
-            found.append("ufw is inactive, so its rules have no effect: allow SSH, then enable it")
+            found.append(
+                Warn.FIREWALL_INACTIVE.saying(
+                    "ufw is inactive, so its rules have no effect: allow SSH, then enable it"
+                )
+            )
         if diff.changes and (unsaved := state.firewall.unsaved):
             effects = ", ".join(unsaved[:_MAX_UNSAVED])
             more = " and more" if len(unsaved) > _MAX_UNSAVED else ""
             found.append(
-                f"this change reloads firewalld's saved settings, so {effects}{more}: "
-                "make what should stay permanent, with firewall_rule or firewall-cmd --permanent"
+                Warn.FIREWALL_SETTINGS_LOST.saying(
+                    f"this change reloads firewalld's saved settings, so {effects}{more}: "
+                    "make what should stay permanent, with firewall_rule or "
+                    "firewall-cmd --permanent"
+                )
             )
         return found
 
@@ -227,12 +235,14 @@ def _networks(addresses: str) -> Iterator[str]:
         yield from (str(net[0] if net.num_addresses == 1 else net) for net in networks)
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     params = task.params
     is_outbound = params.get("direction") == "outbound" and params.get("ensure") != "absent"
     if is_outbound and params.get("ports") and "remote_ports" not in params:
         message = "ports are local, and an outbound connection usually has a random local port"
-        yield f"{message}: set remote_ports to match the destination"
+        yield Warn.OUTBOUND_LOCAL_PORTS.saying(
+            f"{message}: set remote_ports to match the destination"
+        )
 
 
 def _trial(machine: Machine) -> Trial | None:

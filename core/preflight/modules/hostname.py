@@ -37,6 +37,7 @@ from preflight.modules.support.effects import claims_on
 from preflight.modules.support.elevation import ALWAYS
 from preflight.modules.support.params import bind
 from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
+from preflight.warnings import NamedWarning, Warn
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 _HostName = Annotated[
@@ -144,11 +145,15 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
 
     def warnings(
         self, _params: HostnameParams, names: HostNames, diff: Diff, _ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         if not (diff.changes and names.override):
             return []
         fix = f"remove {names.override} from its user-data"
-        return [f"cloud-init may restore the old name at the next boot: {fix}"]
+        return [
+            Warn.HOSTNAME_MAY_REVERT.saying(
+                f"cloud-init may restore the old name at the next boot: {fix}"
+            )
+        ]
 
     async def change(
         self, params: HostnameParams, names: HostNames, _diff: Diff, ctx: TaskContext

@@ -28,7 +28,6 @@ import json
 import re
 import secrets
 import shlex
-from collections.abc import Iterator
 from itertools import takewhile
 from typing import cast
 
@@ -72,7 +71,7 @@ from preflight.modules.support.script_output import (
     only_line,
 )
 from preflight.modules.support.trial import Machine, Trial
-from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import Warn
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
@@ -136,7 +135,6 @@ _POSIX_EXIT = "if ($LASTEXITCODE -and $LASTEXITCODE % 256 -eq 0) { exit 255 }\ne
 # because it also holds the errors that the script has handled.
 _ERROR_RECORD = re.compile(r"FullyQualifiedErrorId|^[A-Z]\w+-[A-Z]\w+: |^\S+: .*\.ps1:\d+$")
 # A statement that neither waits for its process nor keeps a handle to it. Splatting may add -Wait.
-_UNAWAITED_PROCESS = re.compile(r"(?im)^\s*Start-Process\b(?!.*(\s-Wait|\s-PassThru|\s@\w))")
 _MAX_WRAPPED_LINES = 3
 _POSITION = re.compile(r":\d+ \S+: ?\d+$")  # "At line:1 char:1", in any language
 
@@ -203,7 +201,11 @@ class PowershellModule(CommandModule):
         _expect_success(result, params, _display_name(params))
         message = only_line(result, f"ran {_display_name(params)}")
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
-            ctx.warn("the script continued after an error: set stop_on_error to fail the task")
+            ctx.warn(
+                Warn.SCRIPT_ERROR_IGNORED.saying(
+                    "the script continued after an error: set stop_on_error to fail the task"
+                )
+            )
             message += " (with errors)"
         return ApplyResult(message=message)
 
@@ -333,13 +335,6 @@ def _display_name(params: PowershellParams) -> str:
     return params.file or "the script"
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
-    yield from lint_command(task)
-    if _UNAWAITED_PROCESS.search(str(task.params.get("script")).replace("`\n", " ")):
-        message = "Start-Process does not wait, and its program may be killed with the connection"
-        yield f"{message}: add -Wait, or use scheduled_task for a program that keeps running"
-
-
 def _trial(machine: Machine) -> Trial | None:
     """On Windows, a script that creates a temporary folder."""
     marker = machine.path("powershell")
@@ -368,7 +363,7 @@ BUILTIN = Builtin(
         "if its `script` has the line `#Requires -RunAsAdministrator`",
         lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
     ),
-    lint=_lint,
+    lint=lint_command,
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",

@@ -20,7 +20,7 @@ to restart.
 Debian system that does not create that file, the task may look for a newer kernel in `/boot`
 instead.
 
-If the system has no way to tell, the task is skipped with a warning. If `needs-restarting` or dnf
+If the system has no way to tell, the task is skipped, and says why. If `needs-restarting` or dnf
 reports an error, the task fails.
 
 ## On Windows
@@ -54,6 +54,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import Duration, parse_duration
 from preflight.system.atomic import atomic_write
 from preflight.system.boot import boot_id as local_boot_id
+from preflight.warnings import NamedWarning, Warn
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 NOTIFIERS = tuple(
@@ -161,7 +162,6 @@ class RebootModule:
                 raise ModuleError(f"cannot determine whether a reboot is needed: {failure}")
             if unknown := status.get("unknown"):
                 message = f"cannot determine whether a reboot is needed: {unknown}"
-                ctx.warn(message)
                 return CheckResult(needs_change=False, message=message, cannot_tell=True)
             return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {cause or 'always asked for'}"
@@ -297,11 +297,13 @@ def _own_boot_id() -> str:
         return ""
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     is_triggered = task.on_change or (task.reads and task.when is not None)
     if is_triggered and "condition" not in task.params:
         problem = "by default, reboot restarts only if the system itself requires it"
-        yield f"{problem}: write condition: always, or condition: if_needed if that is meant"
+        yield Warn.ON_CHANGE_WITHOUT_RESTART.saying(
+            f"{problem}: write condition: always, or condition: if_needed if that is meant"
+        )
 
 
 def _always_changes(args: Args) -> bool:

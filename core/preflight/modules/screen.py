@@ -67,7 +67,7 @@ import hashlib
 import importlib
 import math
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, NamedTuple
@@ -84,9 +84,9 @@ from preflight.modules.support.capture import MAX_BYTES, capture
 from preflight.modules.support.effects import no_effects
 from preflight.modules.support.params import ControllerPath, bind, invalid, source_file
 from preflight.project.nested import texts_in
-from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import Duration, parse_duration
 from preflight.system import packed
+from preflight.warnings import Warn
 
 if TYPE_CHECKING:  # Pillow is slow to import, and a bundle may lack it
     from PIL.Image import Image
@@ -106,7 +106,8 @@ class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """The percentage of the screen that must differ from its most common colour."""
     like: ControllerPath | _Pictures | None = None
     """A PNG file on the controller that the screen must [resemble](#comparing-with-a-picture), or a
-    list of alternatives. It is looked up like the `src` of [file](file.md)."""
+    list of alternatives. It is looked up like the `src` of [file](file.md). Copy a picture out of
+    `.preflight/screenshots` first, since the next screenshot replaces it there."""
     frames: _Frames = 3
     """How many frames to capture before giving up."""
     interval: Duration = "2s"
@@ -166,8 +167,10 @@ class ScreenModule:
         while params.motion and not _has_moved(frames, params.frames):
             if len(_new_pictures(frames)) > 1 and ctx.seconds_left() < next_frame_s:
                 ctx.warn(
-                    "the picture changed, but too seldom to rule out a freeze: "
-                    "give the screen check a timeout that spans four slides"
+                    Warn.SCREEN_CHECK_TOO_SHORT.saying(
+                        "the picture changed, but too seldom to rule out a freeze: "
+                        "give the screen check a timeout that spans four slides"
+                    )
                 )
                 return CheckResult(needs_change=False, message="the picture changed")
             await take_another()
@@ -306,19 +309,12 @@ def _size_of(image: Image) -> str:
     return f"{image.width}x{image.height}"
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
-    for name in texts_in(task.params.get("like")):
-        if ".preflight/screenshots/" in name.replace("\\", "/"):
-            yield f"the next screenshot replaces {name}: copy it to the playbook's folder"
-
-
 BUILTIN = Builtin(
     ScreenParams,
     ScreenModule(),
     Requirements(runtimes=EVERYWHERE),
     _bind,
     sources=("like",),
-    lint=_lint,
     category="checks",
     effects=no_effects,
     read_only=True,

@@ -16,7 +16,7 @@
   service: {name: player, state: restarted}
 ```
 
-Stopping or disabling a service that does not exist only warns.
+Stopping or disabling a service that does not exist changes nothing, and counts as `ok`.
 
 ## On Linux: systemd
 
@@ -76,7 +76,6 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.packages.playbook import unwanted_packages
 from preflight.modules.support.params import bind, invalid, refuse_windows_params
 from preflight.modules.support.script_output import (
     NEED,
@@ -96,6 +95,7 @@ from preflight.modules.support.systemd import (
 from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.user import AccountName
 from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 ServiceName = Annotated[
     str, Meta(pattern=r"^[^\s/\x00-][^/\x00]*$", description="the name of a unit or a service")
@@ -516,19 +516,21 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
 
     def warnings(
         self, params: ServiceParams, unit: Unit, diff: Diff, ctx: TaskContext
-    ) -> list[str]:
-        """Warn about a unit that is missing, starts again or never starts. So does ``change``."""
+    ) -> list[NamedWarning]:
+        """Warn about a unit that starts again or never starts. So does ``change``."""
         if (
             params.startup == "disabled"
             and unit.is_own
             and unit.active_trigger
             and not ctx.unapplied
         ):
-            return [f"{unit.active_trigger} still starts {params.name}: disable that first"]
+            return [
+                Warn.SERVICE_STILL_STARTS.saying(
+                    f"{unit.active_trigger} still starts {params.name}: disable that first"
+                )
+            ]
         if diff.changes:
             return []
-        if not unit.exists and not _is_removed_by_playbook(unit, ctx):
-            return [missing_warning(params)]
         return _startup_warnings(params, unit)
 
     def unmet(self, params: ServiceParams, unit: Unit) -> list[Change]:
@@ -587,19 +589,6 @@ def wait_for_earlier_tasks(params: ServiceParams, ctx: TaskContext) -> None:
         raise ModuleError(f"service {params.name} not found")
 
 
-def missing_warning(params: ServiceParams) -> str:
-    return f"there is no service {params.name} to switch off: is the name right?"
-
-
-def _is_removed_by_playbook(unit: Unit, ctx: TaskContext) -> bool:
-    """Return whether a task deletes the unit's file, or the package of the same name."""
-    return unit.id.rpartition(".")[0] in unwanted_packages(ctx) or any(
-        configures(deletion.path, unit.config_names, unit.directories)
-        for effects in ctx.planned_effects()
-        for deletion in effects.deletions
-    )
-
-
 def without_earlier_state(
     changes: list[Change], name: str, params: ServiceParams
 ) -> list[Change] | None:
@@ -638,12 +627,20 @@ def _startup(params: ServiceParams, unit: Unit) -> str | None:
     return "manual" if params.startup == "disabled" and unit.is_own else params.startup
 
 
-def _startup_warnings(params: ServiceParams, unit: Unit) -> list[str]:
+def _startup_warnings(params: ServiceParams, unit: Unit) -> list[NamedWarning]:
     if params.startup == "automatic" and unit.never_wanted:
-        return [f"{params.name} will not start at boot: it is wanted by {unit.never_wanted}"]
+        return [
+            Warn.SERVICE_NEVER_STARTS.saying(
+                f"{params.name} will not start at boot: it is wanted by {unit.never_wanted}"
+            )
+        ]
     if params.startup == "automatic" and unit.enabled == "enabled" and unit.not_linked_to:
         problem = f"{params.name} is not enabled for {unit.not_linked_to}, which its WantedBy names"
-        return [f"{problem}: run systemctl {'--user ' if params.user else ''}reenable {unit.id}"]
+        return [
+            Warn.SERVICE_NEVER_STARTS.saying(
+                f"{problem}: run systemctl {'--user ' if params.user else ''}reenable {unit.id}"
+            )
+        ]
     return []
 
 
@@ -713,12 +710,12 @@ def _start_steps(params: ServiceParams, unit: Unit) -> list[str]:
     return [*steps, _CONFIRM_RUNNING] if unit.is_daemon else steps
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
-    if "name" in task.params and task.params.keys() <= {"name", "user"}:
-        yield "this only checks that the service exists: set state or startup_type"
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     is_plain_start = task.params.get("state") == "running" and "startup_type" not in task.params
     if task.on_change and is_plain_start:
-        yield "state: running leaves a running service as it is: for on_change, write restarted"
+        yield Warn.ON_CHANGE_WITHOUT_RESTART.saying(
+            "state: running leaves a running service as it is: for on_change, write restarted"
+        )
 
 
 def _trial(machine: Machine) -> Trial | None:

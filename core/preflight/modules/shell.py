@@ -19,6 +19,11 @@ A `script` runs in `sh -e`, so it stops at the first command that fails. In `a &
 only a failure of `b` stops it. Write `command || true` where a failure is fine. For
 Bash features such as `pipefail`, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
 
+On many systems, `sh` is not Bash, and a `#!` line does not change the shell. For `[[ … ]]` or `&>`,
+write `cmd: bash` with `args: [-c, "…"]`.
+
+A failure before `&&` does not stop a script. So put `cd FOLDER` on a line of its own.
+
 The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain text, use the filter
 `quote`, which adds the quotation marks for you. Or pass the value in `env`:
 
@@ -67,7 +72,6 @@ import re
 import shlex
 import signal
 from collections.abc import Iterator
-from contextlib import suppress
 from typing import Annotated, cast
 
 import msgspec
@@ -84,7 +88,6 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.modules.support.discards import with_discards
 from preflight.modules.support.effects import command_effects
-from preflight.modules.support.failed_cd import first_folder, swallowed_failures
 from preflight.modules.support.params import (
     Path_,
     Scalar,
@@ -100,14 +103,13 @@ from preflight.modules.support.script_output import (
     expect,
     only_line,
 )
-from preflight.modules.support.shell_syntax import bash_syntax
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint
-from preflight.warnings import script_warning
+from preflight.warnings import NamedWarning, Warn, script_warning
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
@@ -126,7 +128,6 @@ fi
 """
 CREATE_MARKER = "[void][IO.Directory]::CreateDirectory($env:MARKER)"
 
-_SHELL = re.compile(r"(.*/)?(ba|da|a|k|z)?sh")
 # Programs that pass their arguments to a shell, or to which its operators mean something.
 _INTERPRETER = re.compile(
     r"(?i)(.*[/\\])?(\w*sh|busybox|env|envsubst|cmd|powershell|wsl|su|watch|tr|expr|test)(\.exe)?"
@@ -134,11 +135,9 @@ _INTERPRETER = re.compile(
 _WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
 _SHELL_REFUSALS = ("not found", "Permission denied", "No such file or directory")
-_OPERATORS = ("|", "||", "&&", ">", ">>", "<", "2>", "2>&1")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
-_OTHER_INTERPRETER = re.compile(r"#!(?!.*\bsh\b).*")
 
 
 Script = Annotated[str, Meta(min_length=1, description="a non-empty script")]
@@ -223,25 +222,15 @@ class CommandModule:
         ctx.on_command(result)
         self.relay_warnings(result, ctx)
         if result.killed_children and result.exit_code == 0:
-            ctx.warn(KILLED_CHILDREN)
+            ctx.warn(Warn.BACKGROUND_PROCESS_KILLED.saying(KILLED_CHILDREN))
 
 
 class ShellModule(CommandModule):
     """Runs a program, except when ``unless`` or ``creates`` shows that it is not needed."""
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Find out whether the command runs. A dry run also looks for a script's first folder."""
-        params = bind_shell(args)
-        check = await self._check_guard(params, ctx)
-        if check.needs_change and params.script and ctx.dry_run and not ctx.unapplied:
-            folder = first_folder(params.script)
-            with suppress(ModuleError):  # the apply will tell
-                if folder and not await self.path_exists(folder, None, ctx):
-                    ctx.warn(_cd_warning(folder))
-        return check
-
-    async def _check_guard(self, params: ShellParams, ctx: TaskContext) -> CheckResult:
         """Run ``unless`` or test ``creates``. With neither, the command always runs."""
+        params = bind_shell(args)
         would_run = f"would run {_display_command(params)}"
         if params.unless is not None:
             cmd, *rest = params.unless
@@ -278,8 +267,6 @@ class ShellModule(CommandModule):
             raise NotStartedError(problem)
         if result.exit_code != 0:
             raise ModuleError(_failure_message(params, result, ctx))
-        for folder in swallowed_failures(params.script or "", result.error_text):
-            ctx.warn(_cd_warning(folder))
         lines = len((params.script or "").strip().splitlines())
         what = f"a script of {lines} lines" if lines > 1 else _display_command(params)
         return ApplyResult(message=only_line(result, f"ran {what}"))
@@ -324,11 +311,6 @@ def _script(params: ShellParams) -> str:
     missing = f"{{ echo {shlex.quote(_NOT_FOUND)} >&2; exit 127; }}"
     call = " ".join([command, *args])
     return f"{enter}command -v -- {command} >/dev/null 2>&1 || {missing}\nexec {call}\n"
-
-
-def _cd_warning(folder: str) -> str:
-    problem = f"cd {folder} fails, but the script skips only what follows its && and continues"
-    return f"{problem}: check the path, and put cd on a line of its own"
 
 
 def _enter(folder: str | None) -> str:
@@ -403,61 +385,39 @@ def _display_command(params: ShellParams) -> str:
     return truncate(" ".join(" ".join(_words(params)).split()), _MAX_DISPLAY_CHARS)
 
 
-def lint_command(task: TaskSpec) -> Iterator[str]:
+def lint_command(task: TaskSpec) -> Iterator[NamedWarning]:
     """Warn about expansions that the params of a command module do not get."""
     if "*" in _untemplated(creates := task.params.get("creates")):
         guard = "unless" if task.module == "shell" else "check_script"
         message = f"creates: {creates!r} is a literal path, so * is not expanded"
-        yield f"{message}: write {guard!r} for a pattern"
+        yield Warn.LITERAL_WILDCARD.saying(f"{message}: write {guard!r} for a pattern")
     env = task.params.get("env")
     if not isinstance(env, dict):
         return
     for name, value in cast("dict[object, object]", env).items():
         own_name = re.escape(str(name))
         if match := re.search(rf"\$(env:|\{{)?{own_name}\b\}}?|%{own_name}%", str(value)):
-            yield f"env: {match[0]} is not expanded in {name}: write {{{{ env.{name} }}}}"
+            yield Warn.UNEXPANDED_VARIABLE.saying(
+                f"env: {match[0]} is not expanded in {name}: write {{{{ env.{name} }}}}"
+            )
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     yield from lint_command(task)
     cmd, script = task.params.get("cmd"), task.params.get("script")
     args = [str(arg) for arg in as_list(task.params.get("args"))]
-    if isinstance(script, str):
-        yield from _lint_script(script)
-    elif not _INTERPRETER.fullmatch(str(cmd)):
+    if not (isinstance(script, str) or _INTERPRETER.fullmatch(str(cmd))):
         yield from _lint_arguments(str(cmd), args)
-    elif _SHELL.fullmatch(str(cmd)) and _has_unused_arguments(args):
-        yield f"{cmd} -c runs only the next argument and ignores the rest: write them as script"
 
 
-def _has_unused_arguments(args: list[str]) -> bool:
-    return len(args) > 2 and args[0] == "-c" and not re.search(r"\$|\{\{", args[1])
-
-
-def _lint_script(script: str) -> Iterator[str]:
-    fix = "use cmd with args: [-c, '…'] for another shell"
-    if match := _OTHER_INTERPRETER.match(script):
-        yield f"script: {match[0]} is ignored, because the script runs in sh: {fix}"
-    elif syntax := bash_syntax(script):
-        yield f"script: {syntax} needs Bash, but the script runs in sh: {fix}"
-
-
-def _lint_arguments(cmd: str, args: list[str]) -> Iterator[str]:
+def _lint_arguments(cmd: str, args: list[str]) -> Iterator[NamedWarning]:
     """Warn about arguments that were written for a shell."""
-    for index, arg in enumerate(args):
+    for arg in args:
         problem = f"args: {arg!r} is not expanded, because no shell runs"
         if match := _VARIABLE.match(arg):  # Preflight 1.0 expanded these over SSH
-            yield f"{problem}: write {{{{ env.{match[1]} }}}}"
+            yield Warn.UNEXPANDED_VARIABLE.saying(f"{problem}: write {{{{ env.{match[1]} }}}}")
         elif _FILE_TOOL.fullmatch(cmd) and _PATTERN.search(_untemplated(arg)):
-            yield f"{problem}: write the command as script"
-        elif arg in _OPERATORS and _expects_no_operator(args[:index]):
-            yield f"args: {arg!r} is plain text, because no shell runs: write the command as script"
-
-
-def _expects_no_operator(before: list[str]) -> bool:
-    """Return whether the next argument is no pattern, option value or part of a nested command."""
-    is_value = not before or before[-1].startswith("-")
-    return not is_value and not any(map(_INTERPRETER.fullmatch, before))
+            yield Warn.LITERAL_WILDCARD.saying(f"{problem}: write the command as script")
 
 
 def _untemplated(value: object) -> str:

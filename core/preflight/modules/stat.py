@@ -45,6 +45,7 @@ from preflight.modules.support.params import Path_, bind, quote_path, refuse_win
 from preflight.modules.support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
 from preflight.scripting.posix import IS_MISSING, STAT
+from preflight.warnings import NamedWarning, Warn
 
 _INSPECT = r"""
 [ ! -L "$path" ] || echo link=true
@@ -133,9 +134,11 @@ class StatModule:
         return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     if "*" in re.sub(r"\{\{.*?\}\}", "", str(task.params.get("path"))):
-        yield "* in path is not a wildcard: to match names, use a command with read_only"
+        yield Warn.LITERAL_WILDCARD.saying(
+            "* in path is not a wildcard: to match names, use a command with read_only"
+        )
 
 
 def _effects(args: Args) -> Effects:

@@ -58,6 +58,7 @@ from preflight.modules.support.transfer.links import REPLACE_LINK
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
 from preflight.scripting.posix import IS_MISSING
+from preflight.warnings import NamedWarning, Warn
 
 _INSPECT = r"""
 if [ -L "$link" ]; then
@@ -195,7 +196,11 @@ mkdir -p "${{link%/*}}/" && replace_link {quote(params.to or "")} {path}"""
         after = await self.run_change(script, params, ctx, error=error, short=True)
         if after and after.is_dangling and not params.force:
             fix = "check 'to', which starts in the link's folder, or set force: true"
-            ctx.warn(f"{params.path} points to {params.to}, which does not exist: {fix}")
+            ctx.warn(
+                Warn.DANGLING_LINK.saying(
+                    f"{params.path} points to {params.to}, which does not exist: {fix}"
+                )
+            )
         return Applied(state=after, message=message)
 
 
@@ -204,7 +209,7 @@ def _sibling(params: SymlinkParams) -> str:
     return posixpath.join(posixpath.dirname(params.path), ".preflight-link")
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     return lint_wildcard(task.params, "path")
 
 

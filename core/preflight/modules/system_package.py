@@ -48,7 +48,7 @@ keeps edited ones.
 
 ## After an interruption
 
-If a cancel or a power cut has interrupted dpkg, the next `system_package` task warns and completes
+If a cancel or a power cut has interrupted dpkg, the next `system_package` task completes
 that operation first, even a removal. An interrupted dnf transaction is not repaired.
 """
 
@@ -96,6 +96,7 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.script_output import NO_TOOL, error_summary, expect, fields
 from preflight.project.settings import Duration, parse_duration
+from preflight.warnings import NamedWarning, Warn
 
 # apt reads a trailing hyphen as "remove"; leading punctuation would be an option or a group.
 _Name = Annotated[
@@ -261,24 +262,32 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
 
     def warnings(
         self, params: SystemPackageParams, state: PackageState, _diff: Diff, _ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         params = _resolved(params, state)
         requested = _requested(params, state)
         released = _transaction(params, state).release
         warnings = [
-            f"{change.path} is held, so apt will refuse this: give the package hold: false"
+            Warn.PACKAGE_HELD.saying(
+                f"{change.path} is held, so apt will refuse this: give the package hold: false"
+            )
             for change in requested
             if change.path in state.held and change.path not in released
         ]
         warnings += [
-            f"{package.name} is latest here, but another task gives it a version: keep one"
+            Warn.CONFLICTING_TASKS.saying(
+                f"{package.name} is latest here, but another task gives it a version: keep one"
+            )
             for package in params.entries
             if package.ensure == "latest" and package.name in state.pinned
         ]
         others = _side_effects(state.plan, requested)
         names = ", ".join(change.path for change in others if change.after is None)
         if names and not (params.autoremove or params.upgrade):
-            warnings.append(f"this also removes {names}: list as absent what is meant to go")
+            warnings.append(
+                Warn.OTHER_PACKAGES_REMOVED.saying(
+                    f"this also removes {names}: list as absent what is meant to go"
+                )
+            )
         return warnings
 
     def unmet(self, params: SystemPackageParams, state: PackageState) -> list[Change]:
@@ -317,7 +326,6 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         summary: list[str] = []
         if repair:
             summary.append(_REPAIRED)
-            ctx.warn(_REPAIRED)
         if params.upgrade and state.upgrades:
             summary.append(f"upgraded {', '.join(state.upgrades)}")
         if names := sorted([*transaction.install, *transaction.remove, *upgrade]):
@@ -424,10 +432,18 @@ async def _with_plan(
     expect(result, "cannot check for upgrades", prefer=ERROR_PREFIXES)
     values = fields(result.text)
     for source in re.findall(r"(?m)^unread_source=(.*)", result.text):
-        ctx.warn(f"the source {source} is ignored, as apt cannot read it: see apt-get update")
+        ctx.warn(
+            Warn.PACKAGE_SOURCE_UNREADABLE.saying(
+                f"the source {source} is ignored, as apt cannot read it: see apt-get update"
+            )
+        )
     if "unplanned" in values and ctx.dry_run:
         cause = error_summary(result, prefer=ERROR_PREFIXES)
-        ctx.warn(f"the diff may be incomplete, because {state.manager} cannot plan it yet: {cause}")
+        ctx.warn(
+            Warn.INCOMPLETE_DIFF.saying(
+                f"the diff may be incomplete, because {state.manager} cannot plan it yet: {cause}"
+            )
+        )
     return replace(
         state,
         upgrades={change.path: change for change in _listed("upgrade", result)},

@@ -36,7 +36,6 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
-from collections.abc import Iterator
 from typing import Annotated, Literal
 
 import msgspec
@@ -62,7 +61,7 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.script_output import LOOK_UP, NEED, assign, expect, fields, flush
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
-from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")
 _NAME = r"^(?![0-9]+$)[\w.][\w .@-]*\$?$"  # Windows allows spaces and non-ASCII letters
@@ -235,18 +234,26 @@ class UserModule(StateModule[UserParams, Account]):
 
     def warnings(
         self, params: UserParams, account: Account, _diff: Diff, ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         """Warn about params that the account tools accept, but that prevent every login."""
-        found: list[str] = []
+        found: list[NamedWarning] = []
         if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.secret[1]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
-            found.append(f"{problem}: use password for plain text")
+            found.append(Warn.LOGIN_IMPOSSIBLE.saying(f"{problem}: use password for plain text"))
         is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
         if account.shell_missing and not (is_barrier or ctx.unapplied):
-            found.append(f"{params.name} cannot log in until the shell {params.shell} is installed")
+            found.append(
+                Warn.LOGIN_IMPOSSIBLE.saying(
+                    f"{params.name} cannot log in until the shell {params.shell} is installed"
+                )
+            )
         if account.password == "unknown":
             problem = f"the password of {params.name} cannot be compared, so every apply sets it"
-            found.append(f"{problem}: install perl on the target, or use password_hash")
+            found.append(
+                Warn.PASSWORD_NOT_COMPARED.saying(
+                    f"{problem}: install perl on the target, or use password_hash"
+                )
+            )
         return found if params.ensure == "present" else []
 
     def diff(self, params: UserParams, account: Account) -> Diff:
@@ -470,13 +477,6 @@ def _usermod_script(params: UserParams, account: Account) -> str:
     return "\n".join(lines)
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
-    if task.params.get("remove_home") is True and task.params.get("ensure") in (None, "present"):
-        yield "remove_home does nothing without ensure: absent: add that, or remove it"
-    if task.params.get("groups") == [] and "only_groups" not in task.params:
-        yield "groups only adds, so [] does nothing: set only_groups: true to leave all groups"
-
-
 def _trial(machine: Machine) -> Trial:
     """An account: on Linux without a home or a login, on Windows with a random password."""
     if machine.windows:
@@ -506,7 +506,6 @@ BUILTIN = Builtin(
     category="accounts",
     effects=_effects,
     elevation=ALWAYS,
-    lint=_lint,
     ansible={"user": "{name: guide, groups: [video], only_groups: true}"},
     param_hints={
         "group": "the primary group cannot be set; to add others, write `groups: [video]`",

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from preflight.events import Event, PluginCleanup, PluginCommand, PluginUsage
 from preflight.events.masking import truncate
 from preflight.interfaces.module import TaskContext
+from preflight.warnings import Warn
 
 OPERATIONS = "operations"
 """The name under which all operations on the target are counted."""
@@ -53,7 +54,11 @@ class Activity:
         if error:
             lacked_time = error == "stopped" and is_cancelled and not ctx.scope.kill.is_set()
             hint = "; if it needs more time, raise --cancel-grace" if lacked_time else ""
-            ctx.warn(f"the clean-up of plugin {self._plugin} failed: {subject} ({error}){hint}")
+            ctx.warn(
+                Warn.PLUGIN_CLEANUP_FAILED.saying(
+                    f"the clean-up of plugin {self._plugin} failed: {subject} ({error}){hint}"
+                )
+            )
         if not is_cancelled:
             return
         ctx.emit(

@@ -13,6 +13,7 @@ import re
 from collections import deque
 from collections.abc import AsyncGenerator, Collection, Iterable
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
 from typing import cast
 
@@ -25,7 +26,7 @@ from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemRes
 from preflight.interfaces.target import NO_SHELL
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.privacy import is_windows, public_files
-from preflight.project.nested import as_dict, texts_in
+from preflight.project.nested import as_dict
 from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.redaction import (
     hidden,
@@ -36,6 +37,7 @@ from preflight.redaction import (
     without_context,
 )
 from preflight.system import packed
+from preflight.warnings import NamedWarning, Warn
 
 SCANNED_BYTES = 256 * 1024
 """How much of a file is searched for secrets."""
@@ -43,8 +45,6 @@ SCANNED_BYTES = 256 * 1024
 _ABSOLUTE = re.compile(r"/|\\\\|[A-Za-z]:[/\\]")
 _DIGEST = re.compile(r"(sha256 [0-9a-f]{64}(, \d+ bytes)?)?")
 _OCTAL = re.compile(r"[0-7]{3,5}")
-_PADDED_NUMBER = re.compile(r"-?\d+\.\d+0")  # a playbook keeps 0.50 as text, like the version 1.10
-_JSON_TEXT = re.compile(r'(?:":|[,\[]|^)\s{0,80}"([-\d.]+)"(?!:)')
 _PERMISSIONS = (" (mode)", " (owner)", " (group)")
 _PART_OF_FILE = re.compile(r"(?<=..)(:|#| ?\[| \()[^/\\]*$")  # as in /srv/site.db:pin
 _AFTER_NAME = re.compile(r"$|[ :#\[]")
@@ -59,14 +59,13 @@ class FileRules:
         self._params: Args | None = None  # None if the plugin has no schema
         self._show_diff: dict[int, bool] = {}  # by item, like the next
         self._modes: dict[int, str] = {}
-        self._numbers: set[str] = set()  # texts in the params that may be meant as numbers
         self._read: set[str] = set()
         self._private: set[str] = set()  # at any time during the task
         self._from_builtins: set[Change] = set()  # already redacted
         self._implied: dict[int, dict[Change, None]] = {}  # by item, in order
         self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
         self._missing_sources: dict[int, Path] = {}  # by item
-        self._warned: set[str] = set()
+        self._warned: set[NamedWarning] = set()
 
     @staticmethod
     def of(ctx: TaskContext) -> FileRules:
@@ -85,15 +84,12 @@ class FileRules:
             self._show_diff[index] = show_diff
         if _OCTAL.fullmatch(mode := str(args.get("mode"))):
             self._modes[index] = mode
-        for name, value in args.items():
-            if as_dict(as_dict(self._params).get(name)).get("type") != "string":
-                self._numbers.update(filter(_PADDED_NUMBER.fullmatch, texts_in(value)))
         return self._lookup(ctx).with_full_paths(
-            args, schema, plugin.runs_in, lambda text: self.warn(text, ctx)
+            args, schema, plugin.runs_in, partial(self.warn, ctx=ctx)
         )
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
-        source = self._lookup(ctx).find(name, lambda text: self.warn(text, ctx))
+        source = self._lookup(ctx).find(name, partial(self.warn, ctx=ctx))
         if not packed.exists(source):
             self._missing_sources[ctx.item_index] = source
         return source
@@ -108,11 +104,11 @@ class FileRules:
     def _lookup(self, ctx: TaskContext) -> SourceLookup:
         return SourceLookup([ctx.folder, *ctx.more_folders], self._working_dir)
 
-    def warn(self, message: str, ctx: TaskContext) -> None:
+    def warn(self, warning: NamedWarning, ctx: TaskContext) -> None:
         """Warn once, although the check and the apply both meet the cause."""
-        if message not in self._warned:
-            self._warned.add(message)
-            ctx.warn(message)
+        if warning not in self._warned:
+            self._warned.add(warning)
+            ctx.warn(warning)
 
     def show_diff(self, index: int) -> bool | None:
         return self._show_diff.get(index)
@@ -127,7 +123,12 @@ class FileRules:
         """Note a copy with ``delete``, and warn if another item has the same folder."""
         index, other = self._mirrors.setdefault(folder.rstrip("/"), (ctx.item_index, source))
         if index != ctx.item_index and other != source:
-            self.warn(f"two items delete each other's files in {folder}: give each a folder", ctx)
+            self.warn(
+                Warn.CONFLICTING_TASKS.saying(
+                    f"two items delete each other's files in {folder}: give each a folder"
+                ),
+                ctx,
+            )
 
     def note_builtin(self, changes: Iterable[Change]) -> None:
         """Note the changes of ``compare``, which the plugin may pass on."""
@@ -136,15 +137,6 @@ class FileRules:
     def note_implied(self, changes: Iterable[Change], ctx: TaskContext) -> None:
         """Note what ``compare`` found beside its changes, such as the owner of a new file."""
         self._implied.setdefault(ctx.item_index, {}).update(dict.fromkeys(changes))
-
-    def warn_of_quoted_numbers(self, content: bytes | str, ctx: TaskContext) -> None:
-        """Warn if a param such as 0.50 reaches JSON as a string."""
-        if not self._numbers:
-            return
-        text = content if isinstance(content, str) else _as_text(content)
-        for number in sorted(self._numbers.intersection(_JSON_TEXT.findall(text))):
-            if ctx.mask(number) == number:
-                self.warn(f'"{number}" is written as text: for a number, use {float(number)}', ctx)
 
     async def warn_if_exposed(self, path: str, data: bytes, ctx: TaskContext) -> None:
         """Warn if a file that is written without a mode shows a secret to every account."""
@@ -156,9 +148,10 @@ class FileRules:
         # An earlier task of a dry run may restrict the file, or on Windows its folder.
         if any(is_windows(ctx) or touch.path == path for touch in ctx.unapplied):
             return
-        message = readable_secret_warning(path, windows=is_windows(ctx))
+        warning = readable_secret_warning(path, windows=is_windows(ctx))
         takes_mode = is_windows(ctx) or "mode" in (self._params or ())
-        self.warn(message if takes_mode else f"{message}, where the plugin writes it", ctx)
+        place = "" if takes_mode else ", where the plugin writes it"
+        self.warn(warning.with_text(warning.text + place), ctx)
 
     async def applied_to(self, check: CheckResult, ctx: TaskContext) -> CheckResult:
         """Return a check with the diff that may be shown."""
@@ -182,7 +175,6 @@ class FileRules:
         new_values = {change.path: change.after for change in check.changes}
         shown: list[Change] = []
         for change in check.changes:
-            self.warn_of_quoted_numbers(change.after or "", ctx)
             if not self._has_content(change):
                 shown.append(change)
             elif file := self._file_of(change, ctx):

@@ -115,10 +115,8 @@ async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskCo
         with TemporaryDirectory() as folder:
             source = await asyncio.to_thread(_saved_in, folder, data)
             await ctx.run_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
-    rules, head = FileRules.of(ctx), _head(data)
-    rules.warn_of_quoted_numbers(head, ctx)
     if params.mode is None:
-        await rules.warn_if_exposed(params.path, head, ctx)
+        await FileRules.of(ctx).warn_if_exposed(params.path, _head(data), ctx)
 
 
 def _saved_in(folder: str, data: IO[bytes]) -> str:

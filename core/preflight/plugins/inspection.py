@@ -88,7 +88,7 @@ class Inspector:
         plugin = self._discovery.get(name)
         if plugin is None:
             message = f"cannot start unknown plugin {name!r}"
-            self._emit(Diagnostic(level="warning", summary=message))
+            self._emit(Diagnostic(level="info", summary=message))
             return
         self._running[name] = self._group.create_task(self._inspect(plugin))
 

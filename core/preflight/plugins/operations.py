@@ -58,6 +58,7 @@ from preflight.plugins.rpc.messages import (
 from preflight.plugins.rpc.state import describe_too_large
 from preflight.project.parsing.text_file import UNEXPANDED
 from preflight.scripting.user_session import in_session
+from preflight.warnings import Warn
 
 T = TypeVar("T")
 
@@ -72,7 +73,9 @@ METHODS = {
 
 _WRITING_METHODS = ("put_file", "put_folder", "copy")
 _CAPABILITY_OF = {"put_folder": FOLDERS, "compare": COPY, "copy": COPY}
-_WROTE_IN_DRY_RUN = "the plugin's check wrote to the target: it should write only in apply"
+_WROTE_IN_DRY_RUN = Warn.PLUGIN_WROTE_IN_CHECK.saying(
+    "the plugin's check wrote to the target: it should write only in apply"
+)
 
 _ENVELOPE_BYTES = 1024  # overhead of a response frame, including a 256-byte id
 _MAX_GROWTH = 16  # of a result over each of its two streams, by JSON escapes and base64
@@ -357,7 +360,7 @@ class OperationServer:
             else:
                 completed = await ctx.exec(script, keep_bytes=keep_bytes)
         if completed.killed_children and completed.exit_code == 0:
-            ctx.warn(KILLED_CHILDREN)
+            ctx.warn(Warn.BACKGROUND_PROCESS_KILLED.saying(KILLED_CHILDREN))
         fields: dict[str, object] = {
             "stdout": completed.text,
             "stderr": completed.error_text,

@@ -26,6 +26,7 @@ from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.plugin_sources import SourceLookup, leads_to
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
+from preflight.warnings import Warn
 
 if TYPE_CHECKING:  # imported on first use, since most runs have no plugins
     from preflight.plugins.protocol import Handshake
@@ -180,6 +181,7 @@ class PluginPool:
                     target=self._target,
                     plugin=plugin,
                     kind="bad_schema",
+                    code=Warn.PLUGIN_BAD_SCHEMA.value,
                     detail=f"its {kind} is ignored: {exc}",
                 )
             )

@@ -23,11 +23,13 @@ from typing import TYPE_CHECKING, Protocol, cast
 import msgspec
 
 from preflight.errors import ConfigError
-from preflight.events import Diagnostic, Event, WireFrame
+from preflight.events import Event, WireFrame
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
+from preflight.events.warning_gate import warning_event
 from preflight.plugins.backlog import LAST_FRAMES, Backlog, RawFrame
 from preflight.system.atomic import BINARY
+from preflight.warnings import Warn
 
 if TYPE_CHECKING:
     from preflight.plugins.rpc.peer import Direction
@@ -113,7 +115,7 @@ class WireTrace:
         except OSError as exc:
             self.close()
             message = f"the wire trace {self._path} is incomplete: {exc.strerror}"
-            self.emit(Diagnostic(level="warning", summary=message))
+            self.emit(warning_event(Warn.WIRE_TRACE_INCOMPLETE.saying(message)))
 
 
 class Tap:

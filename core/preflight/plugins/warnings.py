@@ -8,9 +8,19 @@ from collections.abc import Callable, Sequence
 from preflight.events import Event, PluginWarning
 from preflight.events.masking import truncate
 from preflight.plugins.rpc.state import LargeMessage, Violation
+from preflight.warnings import Warn
 
 _MAX_SHOWN = 5  # per kind; further occurrences are only counted
 _QUOTED_CHARS = 60  # excerpt of the first stray line
+_NAMES = {  # by the kind of the event
+    "large_message": Warn.PLUGIN_LARGE_MESSAGE,
+    "left_behind": Warn.PLUGIN_LEFT_PROCESSES,
+    "protocol_violation": Warn.PLUGIN_PROTOCOL_VIOLATION,
+    "slow_start": Warn.PLUGIN_SLOW_START,
+    "stdout_noise": Warn.PLUGIN_STDOUT_NOISE,
+    "unpinned": Warn.PLUGIN_FILES_UNPINNED,
+    "world_writable": Warn.PLUGIN_WORLD_WRITABLE,
+}
 
 
 class Warnings:
@@ -97,7 +107,13 @@ class Warnings:
 
     def _show(self, kind: str, detail: str) -> None:
         self._emit(
-            PluginWarning(target=self._target, plugin=self._plugin, kind=kind, detail=detail)
+            PluginWarning(
+                target=self._target,
+                plugin=self._plugin,
+                kind=kind,
+                detail=detail,
+                code=_NAMES[kind].value,
+            )
         )
 
 

@@ -7,26 +7,15 @@ from tests.support.command import preflight
 _TASKS = {
     "shell: {cmd: rm, args: [-f, /tmp/*.log]}": "'/tmp/*.log' is not expanded",
     "shell: {cmd: mkdir, args: [~/films]}": "'~/films' is not expanded",
-    "shell: {cmd: echo, args: [on, '>', /run/x]}": "'>' is plain text",
-    "shell: {cmd: sh, args: [-c, echo, hello]}": "ignores the rest",
     "shell: {cmd: ls, env: {PATH: '$PATH:/opt/bin'}}": "write {{ env.PATH }}",
-    'shell: {script: "#!/bin/bash\\nls"}': "#!/bin/bash is ignored",
-    "shell: {script: 'if [[ -e a ]]; then ls; fi'}": "[[ needs Bash",
-    "shell: {script: 'ls &> log'}": "&> needs Bash",
-    "powershell: {script: Start-Process setup.exe}": "add -Wait",
     "powershell: {script: dir, creates: 'a*'}": "write 'check_script'",
     "{uses: preflight/linux-git-sync, with: {repo: r, dest: ~a/b}}": "~ is not expanded",
     "{uses: preflight/git-sync, with: {repo: r, dest: $HOME/b}}": "$HOME is not expanded",
     "{uses: preflight/linux-git-sync, with: {repo: r, dest: '{{ env.HOME }}/~'}}": "",
     "shell: {cmd: find, args: [., -name, '*.log']}": "",
     "shell: {cmd: touch, args: ['{{ 2 * 3 }}']}": "",
-    "shell: {cmd: cut, args: [-d, '|', -f1, a]}": "",
-    "shell: {cmd: grep, args: ['>', a]}": "",
     "shell: {cmd: cmd.exe, args: [/c, dir, '>', a]}": "",
     "shell: {cmd: sh, args: [-c, 'echo $1', sh, a]}": "",
-    "shell: {script: \"#!/bin/sh\\ngrep ' [[ ' $HOME/* # not &>\"}": "",
-    "powershell: {script: Start-Process setup.exe -Wait}": "",
-    "powershell: {script: $p = Start-Process setup.exe -PassThru}": "",
 }
 
 

@@ -31,7 +31,6 @@ SUSPECT = {
     f"{SAY}, when: st.stat.isdir is defined": "defined even for a missing path",
     "file: {dest: /b, src: a.j2}": "write content_template",
     "cron: {variable: PATH, value: '/opt:$PATH'}": "cron does not expand $PATH",
-    "cron: {name: a, schedule: '@daily', job: root reboot, file: a}": "begins with an account",
     "stat: {path: /srv/*.mp4}": "not a wildcard",
     f"{SAY}, when: target.groups == 'lobby'": "write 'lobby' in target.groups",
 }
@@ -43,7 +42,6 @@ FINE = [
     "file: {dest: /a.j2, src: a.j2}",
     "cron: {variable: PATH, value: /opt}",
     "cron: {variable: DISPLAY, value: ':0'}",
-    "cron: {name: DISPLAY, schedule: '@daily', job: rootcheck now}",
     "stat: {path: '/srv/{{ n * 2 }}'}",
 ]
 
@@ -90,24 +88,6 @@ def test_map_in_an_expression_of_preflight_1(tmp_path):
         vars={"want": {"a": 1, "b": False}},
     )
     site.apply()
-
-
-@pytest.mark.parametrize(
-    ("params", "warning", "fix", "content"),
-    [
-        ({"line": "port=2", "like": "^port=.*"}, "only * is special", {"like": "port=*"}, "port=1"),
-        ({"block": "new"}, "block is kept", {"marker": "# {mark} ANSIBLE MANAGED BLOCK"}, "old"),
-    ],
-)
-def test_file_line_warns_if_it_keeps_the_old_text(tmp_path, params, warning, fix, content):
-    site = Site(tmp_path)
-    site.write("conf", "port=1\n# BEGIN ANSIBLE MANAGED BLOCK\nold\n# END ANSIBLE MANAGED BLOCK\n")
-    params = {"path": str(tmp_path / "conf"), **params}
-    site.playbook({"file_line": params})
-    assert warning in site.run("check", "site.yml")
-    site.playbook({"file_line": params | fix})
-    assert warning not in site.apply()
-    assert content not in site.read("conf")
 
 
 def test_misread_names_draw_a_warning(tmp_path):

@@ -198,17 +198,6 @@ def test_chunks_take_a_mode_and_only_private_settings_are_hidden(tmp_path):
     assert not warnings(outcome)
 
 
-def test_number_that_reaches_json_as_text_is_warned_of(tmp_path):
-    create(tmp_path, {"preflight.yml": {}})
-    text = "__import__('json').dumps(args['settings'])"
-    shown = probe(f"CheckResult(True, changes=[Change('settings', None, {text})])")
-    written = probe(apply=f"handle.put_file('{tmp_path}/s', {text}.encode()) or ApplyResult()")
-    for task in (shown, written):
-        task["params"] |= {"settings": {"price": "2.50", "gain": 0.5}, "unused": "1.10"}
-    write(tmp_path, shown, written)
-    assert warnings(run(tmp_path)) == ['"2.50" is written as text: for a number, use 2.5'] * 2
-
-
 def test_private_content_stays_out_of_a_traced_run(tmp_path):
     create(tmp_path, {"preflight.yml": {}, "db": "Vendor-5521", "alias": "Vendor-5521"})
     (tmp_path / "db").chmod(0o600)

@@ -75,8 +75,6 @@ def test_a_reviewed_apply_reads_the_picture_and_the_status_notices_another(site)
     assert "a source file" in site.run("status")
 
 
-def test_validation_finds_a_missing_or_short_lived_picture(site):
+def test_validation_finds_a_missing_picture(site):
     site.playbook(health=[{"screen": {"like": ["start.png", "gone.png"]}}])
     assert "like 'gone.png' was not found" in site.run("validate", "site.yml", code=2)
-    site.edit("site.yml", "gone.png", ".preflight/screenshots/here.png")
-    assert "the next screenshot replaces .preflight/screenshots" in site.run("validate", "site.yml")

@@ -94,16 +94,6 @@ def test_warns_about_shell_variable_in_args(tmp_path: Path) -> None:
     )
 
 
-def test_warns_about_literal_backslash_n(tmp_path: Path) -> None:
-    (tmp_path / "play.yml").write_text(
-        "tasks:\n  - file: {dest: /a, content: 'a=1\\nb=2\\n'}\n"
-        "  - file: {dest: /b, content: 'C:\\new'}\n"
-    )
-    result = preflight(tmp_path, "validate", "play.yml")
-    assert (result.code, result.err.count("\n")) == (0, 1)
-    assert result.err.endswith("a literal \\n: use double quotes for a newline\n")
-
-
 def test_warns_about_unknown_custom_fact(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text("facts: {screen: echo 1}\n")
     (tmp_path / "play.yml").write_text(

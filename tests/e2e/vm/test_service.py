@@ -96,7 +96,7 @@ async def test_own_unit_is_disabled_and_unreachable_states_are_refused(vm, bench
                 await phase("service", **params)
 
     warnings = []
-    bench.change_context(on_warning=warnings.append)
+    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
     await bench.converge("service", name="local", state="disabled")
     assert (state(vm, "local"), warnings) == ("inactive disabled", [])
     vm.run("systemctl start local.timer")
@@ -267,7 +267,7 @@ async def test_restarted_socket_keeps_the_connections_that_it_has_accepted(vm, b
 
 async def test_enabled_unit_that_nothing_starts_causes_a_warning(vm, bench):
     warnings = []
-    bench.change_context(on_warning=warnings.append)
+    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
     vm.write(f"{ETC}/typo.service", DAEMON.replace("multi-user", "multiuser"))
     await bench.converge("service", name="typo", startup_type="automatic")
     assert warnings

@@ -14,6 +14,7 @@ from preflight.events import Change
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import ExecResult
+from preflight.warnings import Warn
 
 _LINE = re.compile(r"^preflight-discards: ([^\r\n]+)", re.MULTILINE)
 _MAX_SHOWN = 20
@@ -32,7 +33,11 @@ def with_discards(check: CheckResult, result: ExecResult, ctx: TaskContext) -> C
     }
     if path := next((path for path in paths if path_resource(path) in written), None):
         fix = "make that change in the repository, or outside the checkout"
-        ctx.warn(f"this task and the one that changes {path} undo each other: {fix}")
+        ctx.warn(
+            Warn.CONFLICTING_TASKS.saying(
+                f"this task and the one that changes {path} undo each other: {fix}"
+            )
+        )
     changes = [Change(path=path, before="local change", after="discarded") for path in paths]
     folder = check.message.partition(": ")[0].rstrip("/") + "/"  # if the message begins with it
     names = ", ".join(path.removeprefix(folder) for path in paths[:_MAX_SHOWN])

@@ -48,6 +48,7 @@ from preflight.modules.support.transfer.room import expect_room, find_moved, is_
 from preflight.modules.support.transfer.staging import estimate, folders_of
 from preflight.modules.support.transfer.tree import Tree, kept_names, parent_of
 from preflight.system.listing import first_few
+from preflight.warnings import NamedWarning, Warn
 
 _NAMED_FILES = 3
 
@@ -165,7 +166,8 @@ async def inspect_folder(
         ):
             ctx.warn(warning)
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
-        ctx.warn(f"the app cannot write to {dest.root}: give it to the app's account with chown -R")
+        fix = "give it to the app's account with chown -R"
+        ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
     if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
         ctx.warn(saving_warning("would move", edits, saving))
@@ -182,9 +184,12 @@ async def inspect_folder(
         ctx.warn(not_executable_warning(goal.path, found.not_executable))
     if names := _exposed(found):
         ctx.warn(
-            f"private in the source, but every account can read the copy in {goal.path}: "
-            f"{first_few(names, _NAMED_FILES)}; exclude them and use 'file' with mode: \"0600\" "
-            "and their reader as owner, or run chmod o+rX in the source if that is intended"
+            Warn.PRIVATE_SOURCE.saying(
+                f"private in the source, but every account can read the copy in {goal.path}: "
+                f"{first_few(names, _NAMED_FILES)}; exclude them and use 'file' "
+                'with mode: "0600" '
+                "and their reader as owner, or run chmod o+rX in the source if that is intended"
+            )
         )
     return found
 
@@ -206,8 +211,8 @@ async def _check_source(found: Comparison, ctx: TaskContext) -> None:
         ctx.warn(warning)
 
 
-def not_executable_warning(path: str, names: list[str]) -> str:
-    return (
+def not_executable_warning(path: str, names: list[str]) -> NamedWarning:
+    return Warn.NOT_EXECUTABLE.saying(
         f"executable in the source, but this task cannot make it so in {path}: "
         f"{first_few(names, _NAMED_FILES)}; run chmod +x there, or chmod -x in the source"
     )

@@ -20,6 +20,7 @@ from preflight.modules.support.transfer.tree import Tree
 from preflight.system import packed
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
+from preflight.warnings import Warn
 
 _NAMED_FILES = 3
 
@@ -49,7 +50,9 @@ async def check_pointers(goal: Goal, dest: Tree, plan: SyncPlan, ctx: TaskContex
         if await _is_real(old, dest, ctx):
             raise lfs_error(goal.origin, f"{new} in {goal.origin}", f"{goal.path}/{old}")
     names = first_few(pointers, _NAMED_FILES)
-    ctx.warn(f"{goal.origin} has only Git LFS pointers for {names}: {LFS_FIX}")
+    ctx.warn(
+        Warn.LFS_POINTER.saying(f"{goal.origin} has only Git LFS pointers for {names}: {LFS_FIX}")
+    )
 
 
 def _replaced(pointers: Collection[str], dest: Tree, steps: Commit) -> dict[str, str]:

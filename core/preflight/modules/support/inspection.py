@@ -19,6 +19,7 @@ from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import assign, error_summary, fields, padded
 from preflight.redaction import is_private_mode
 from preflight.scripting.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM, compact
+from preflight.warnings import NamedWarning, Warn
 
 MAX_SHOWN_BYTES = 64 * 1024
 """The size above which a file is not fetched for a diff."""
@@ -342,7 +343,7 @@ def expect_writable(path: str, state: PathState) -> None:
         raise TargetError(f"can't write {path!r}: {state.unwritable_parent}: {cause}")
 
 
-def link_warnings(path: str, real_path: str) -> list[str]:
+def link_warnings(path: str, real_path: str) -> list[NamedWarning]:
     """Warn about a write to a path that looks permanent, but is a link into memory."""
     real_path = posixpath.normpath(re.sub("/+", "/", real_path))
     looks_permanent = path.startswith("/") and not f"{path}/".startswith(_VOLATILE)
@@ -350,7 +351,11 @@ def link_warnings(path: str, real_path: str) -> list[str]:
     if is_disk or not (looks_permanent and real_path.startswith(_VOLATILE)):
         return []
     problem = f"{path} leads through a link to {real_path}, which is lost at the next boot"
-    return [f"{problem}: configure the program that writes it, or remove the link first"]
+    return [
+        Warn.LINK_INTO_MEMORY.saying(
+            f"{problem}: configure the program that writes it, or remove the link first"
+        )
+    ]
 
 
 def too_large_error(path: str) -> ModuleError:
@@ -364,8 +369,10 @@ def dangling_link_error(link: str) -> ModuleError:
     return ModuleError(f"{link} is a dangling link: create its destination, or remove it")
 
 
-def lint_wildcard(params: Args, name: str) -> Iterator[str]:
+def lint_wildcard(params: Args, name: str) -> Iterator[NamedWarning]:
     """Warn about a path to remove that looks like a pattern, and so matches nothing."""
     literal = re.sub(r"\{\{.*?\}\}", "", str(params.get(name)))
     if params.get("ensure") == "absent" and "*" in literal:
-        yield f"{name} is a literal path, so * is not expanded: list the paths in for_each"
+        yield Warn.LITERAL_WILDCARD.saying(
+            f"{name} is a literal path, so * is not expanded: list the paths in for_each"
+        )

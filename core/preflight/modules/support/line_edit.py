@@ -17,6 +17,7 @@ from preflight.project.parsing.regexes import (
     compile_regex,
     explicit_groups,
 )
+from preflight.warnings import NamedWarning, Warn
 
 DEFAULT_MARKER = "# {mark} PREFLIGHT BLOCK"
 MAX_BYTES = 8 * 2**20
@@ -36,11 +37,8 @@ _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the ot
 _SSHD_MATCH = re.compile(r"\s*Match\s+(all|User|Group|Host|Address|LocalAddress|LocalPort)\b")
 _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
-_ANSIBLE_MARKER = "# {mark} ANSIBLE MANAGED BLOCK"
-_REGEX_SYNTAX = re.compile(r"^\^|[= ]\.[*+]|\\s[*+]")
 _REGEX_ANCHOR = re.compile(r"^\^|\$$|\.[*+]|\\[][sdb.]")
 _BLANKS = re.compile(r"[ \t]+")
-_SEPARATOR = re.compile(r"(?<![ \t])[ \t]*([=:])[ \t]*")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
 _ESCAPE_IN_PATH = re.compile(r"\b[A-Z]:(?:\\\\[^\\]+)*\\[nrt]\w|(?<!\\)(?:\\\\)*\\[abfv][a-z]")
 
@@ -49,7 +47,7 @@ class Edited(NamedTuple):
     """The new content, and the reasons why it may not be what the author meant."""
 
     content: bytes
-    warnings: list[str]
+    warnings: list[NamedWarning]
 
 
 class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
@@ -125,27 +123,25 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError(TOO_LARGE)
         return Edited(content, warnings)
 
-    def _warnings(self, text: str) -> Iterator[str]:
+    def _warnings(self, text: str) -> Iterator[NamedWarning]:
         wanted = self.line + self.like + self.regex + self.block + (self.replace or "")
         if not wanted.isascii() and _UNDECODED.search(text):
-            yield "the file is not UTF-8, unlike the task's non-ASCII text: convert the file"
-        if _REGEX_SYNTAX.search(self.like) and not self._matching(_LINE.findall(text)):
-            yield "like matches no line, as only * is special in it: write regex instead of like"
-        if self.marker == DEFAULT_MARKER and _ANSIBLE_MARKER.format(mark="BEGIN") in text:
-            yield f"Ansible's block is kept: to take it over, write marker: {_ANSIBLE_MARKER!r}"
+            yield Warn.MIXED_ENCODING.saying(
+                "the file is not UTF-8, unlike the task's non-ASCII text: convert the file"
+            )
         dollar = re.search(r"\$\{?([1-9])", self.replace or self.line)
         if dollar and self.regex and int(dollar[1]) <= compile_regex(self.regex).groups:
             hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"
-            yield f"${dollar[1]} is written as text: {hint}"
+            yield Warn.GROUP_WRITTEN_AS_TEXT.saying(f"${dollar[1]} is written as text: {hint}")
 
-    def _edit_lines(self, text: str, warnings: list[str]) -> str:
+    def _edit_lines(self, text: str, warnings: list[NamedWarning]) -> str:
         edited = self._edit_lines_once(text, warnings)
         if edited != text and self._edit_lines_once(edited, []) != edited:
             hint = "narrow the pattern, choose another anchor, or use block"
             raise ValueError(f"would change again on every run: {hint}")
         return edited
 
-    def _edit_lines_once(self, text: str, warnings: list[str]) -> str:
+    def _edit_lines_once(self, text: str, warnings: list[NamedWarning]) -> str:
         lines: list[str] = _LINE.findall(text)
         if self.marker:
             self._set_block(lines)
@@ -164,13 +160,17 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         except ValueError as exc:
             raise ValueError(f"replace is invalid: {exc}") from exc
 
-    def _substitute(self, text: str, warnings: list[str]) -> str:
+    def _substitute(self, text: str, warnings: list[NamedWarning]) -> str:
         edited, crossed = self._substitute_once(text)
         if edited != text and self._substitute_once(edited)[0] != edited:
             raise ValueError("would change again on every run: make regex skip the replaced text")
         if crossed and not _MEANT_MULTILINE.search(self.regex):
             hint = r"\s and [^…] match line breaks too: write [ \t] or [^…\n]"
-            warnings.append(f"a match of regex continues past line {crossed}, because {hint}")
+            warnings.append(
+                Warn.MATCH_SPANS_LINES.saying(
+                    f"a match of regex continues past line {crossed}, because {hint}"
+                )
+            )
         return edited
 
     def _substitute_once(self, text: str) -> tuple[str, int]:
@@ -227,7 +227,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         else:
             del lines[positions[0] : positions[1] + 1]
 
-    def _remove_lines(self, lines: list[str], warnings: list[str]) -> None:
+    def _remove_lines(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         try:
             section = self._section(lines)
         except ValueError:  # a missing section has no lines to remove
@@ -238,7 +238,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         is_removed = set(removed)
         lines[:] = [line for index, line in enumerate(lines) if index not in is_removed]
 
-    def _set_line(self, lines: list[str], warnings: list[str]) -> None:
+    def _set_line(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         selected = self._matching(lines)
         conditional = self._conditional_lines(lines)
         sections = [self._section(lines)]  # where to look, in this order
@@ -260,8 +260,6 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             if chosen := self._choose(lines, section, found):
                 break
         warnings += self._anchor_warnings(lines, chosen)
-        if not any(_is_active(lines[index]) for index in chosen):
-            warnings += self._spacing_warnings(lines, stanza or sections[-1])
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
         position = chosen[0] if chosen else self._insert(lines, [self.line])
@@ -270,25 +268,18 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         others = (index for index in found if _is_active(lines[index]))
         if other := next((index + 1 for index in others if not self._equals(lines[index])), 0):
             hint = "set match to all, first or last, or narrow the pattern"
-            warnings.append(f"line {other} matches too, but only the last match is set: {hint}")
+            warnings.append(
+                Warn.AMBIGUOUS_LINE.saying(
+                    f"line {other} matches too, but only the last match is set: {hint}"
+                )
+            )
         elif conditional and conditional.start <= position <= conditional.stop:
             hint = "for a global setting, add match: first and before: 'Match *'"
-            warnings.append(f"line {position + 1} applies only within a Match block: {hint}")
-
-    def _spacing_warnings(self, lines: list[str], section: range) -> list[str]:
-        """Warn about a setting that the pattern misses only by the spaces around ``=`` or ``:``."""
-        key = _SEPARATOR.split(self.line.strip(), maxsplit=1)[0]
-        respaced = {
-            _SEPARATOR.sub(form, lines[index], count=1): index
-            for index in section
-            if lines[index].lstrip().startswith(key) and _is_active(lines[index])
-            for form in (r"\1", r"\1 ", r" \1 ")
-        }
-        missed = [respaced[line] for line in self._matching(list(respaced))]
-        if not missed:
-            return []
-        problem = f"line {min(missed) + 1} has this setting with other spaces, so it is set twice"
-        return [f"{problem}: write the pattern with the file's spaces"]
+            warnings.append(
+                Warn.LINE_IN_MATCH_BLOCK.saying(
+                    f"line {position + 1} applies only within a Match block: {hint}"
+                )
+            )
 
     def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
         """Return the lines that become ``line``, given the matches of the pattern."""
@@ -387,7 +378,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         may_mean_sibling = self._matching(siblings) or any(map(self._equals, siblings))
         return len(lines) if may_mean_sibling else outer[0]
 
-    def _anchor_warnings(self, lines: list[str], affected: list[int]) -> list[str]:
+    def _anchor_warnings(self, lines: list[str], affected: list[int]) -> list[NamedWarning]:
         """Warn if the task settles for, edits or removes a line outside the anchor's stanza."""
         anchor, stanza = self.after or self.before, self._stanza(lines)
         outside = [index for index in affected if index not in stanza]
@@ -397,7 +388,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return []  # a commented-out default, which the line itself has replaced
         param = "after" if self.after else "before"
         problem = f"line {outside[0] + 1} matches, but is not where {param}: {anchor!r} points"
-        return [f"{problem}: narrow the pattern, use block, or remove {param}"]
+        return [
+            Warn.AMBIGUOUS_LINE.saying(
+                f"{problem}: narrow the pattern, use block, or remove {param}"
+            )
+        ]
 
     def _anchor(self, lines: list[str]) -> int:
         """Return the line that ``after`` or ``before`` names. An exact heading takes precedence."""

@@ -16,6 +16,7 @@ from preflight.modules.support.inspection import NO_NAME, PathState, link_warnin
 from preflight.modules.support.params import Account, as_text, parse_mode, quote_path
 from preflight.modules.support.script_output import assign, expect
 from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
+from preflight.warnings import NamedWarning, Warn
 
 _HINT = "set become, or log in as root"
 _CHECK_CHOWN = """\
@@ -53,10 +54,12 @@ cat <"$path" >"$copy" && keep_access "$path" "$copy" && try_chmod "$mode" "$copy
 """
 
 
-def reserved_warning(path: str) -> str:
+def reserved_warning(path: str) -> NamedWarning:
     """Return the warning about something private of root's in an account's home."""
     problem = f"{path} is in an account's home, but its mode reserves it for root"
-    return f"{problem}: set owner to that account, or to root if that is intended"
+    return Warn.PRIVATE_FILE_IN_HOME.saying(
+        f"{problem}: set owner to that account, or to root if that is intended"
+    )
 
 
 def executable_mode(mode: int) -> int:
@@ -179,13 +182,13 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         heir = state.heir.partition(":")[0] if self.owner else state.heir
         return f"{HAND_OVER}\nhand_over {shlex.join([heir, folder, path])}\n"
 
-    def heir_warnings(self, path: str, heir: str) -> list[str]:
+    def heir_warnings(self, path: str, heir: str) -> list[NamedWarning]:
         """Warn if only its mode keeps something new from the owner of the home."""
         if not heir or self.allows_heir or self.owner or self.group:
             return []
         return [reserved_warning(path)]
 
-    def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
+    def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
         """Return the warnings for a file that is about to be written."""
         return [
             *self._owner_warnings(path, state, ctx),
@@ -193,12 +196,12 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
             *link_warnings(path, state.real_path),
         ]
 
-    def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[str]:
+    def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
         """Return the warning of a dry run that :meth:`take_over` would give in an apply."""
         if not (ctx.dry_run and state.is_foreign and self.owner is None):
             return []
         problem = f"{path} belongs to {state.owner}, and only root could keep that owner"
-        return [f"{problem} when it is replaced: set become"]
+        return [Warn.OWNER_NOT_KEPT.saying(f"{problem} when it is replaced: set become")]
 
     async def take_over(self, state: PathState, ctx: TaskContext) -> None:
         """Become the owner of another account's file, which a write would otherwise refuse."""

@@ -5,14 +5,7 @@ from __future__ import annotations
 import re
 
 _QUOTED_OR_COMMENT = re.compile(r"""'[^']*'|"[^"]*"|(?<!\S)#.*""")
-_BASH_ONLY = re.compile(r"(?<!\S)(\[\[(?=\s)|&>)")
 _PROGRAM = re.compile(r"(?:^|[;&|(])\s*(?:\w+=\S*\s+)*([A-Za-z][\w.-]*)(?=[\s;&|)]|$)")
-
-
-def bash_syntax(script: str) -> str:
-    """Return the first Bash operator that dash would misread without failing, or ""."""
-    match = _BASH_ONLY.search(_code(script))
-    return match[0] if match else ""
 
 
 def bare_programs(line: str) -> list[str]:

@@ -19,6 +19,7 @@ from preflight.modules.windows.support.access import access_steps, diff_access
 from preflight.modules.windows.support.scripted import script
 from preflight.modules.windows.target_files import inspect_file
 from preflight.redaction import readable_secret_warning
+from preflight.warnings import NamedWarning
 
 
 class WindowsFile(FileModule):
@@ -52,7 +53,7 @@ class WindowsFile(FileModule):
 
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         warnings = list(super().warnings(file, state, diff, ctx))
         is_exposed = not (state.private or file.params.only_access)
         # An earlier task of a dry run may restrict the folder.

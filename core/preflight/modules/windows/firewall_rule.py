@@ -15,6 +15,7 @@ from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.support.base import Diff, changed
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.support.scripted import ScriptedModule
+from preflight.warnings import NamedWarning, Warn
 
 _Port = Annotated[int, Meta(ge=0, le=65535, description="a port from 0 to 65535")]
 _Program = Annotated[str, Meta(pattern=r"[\\/]|^System$", description="a full path")]
@@ -132,9 +133,10 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
     )
 
 
-def open_ports_warning(name: str) -> str:
+def open_ports_warning(name: str) -> NamedWarning:
     """Return the warning for a rule that admits everyone to every port without saying so."""
-    return f"the rule {name} opens every port to everyone: set ports, or write ports: any"
+    problem = f"the rule {name} opens every port to everyone"
+    return Warn.FIREWALL_WIDE_OPEN.saying(f"{problem}: set ports, or write ports: any")
 
 
 def _has_ports(settings: dict[str, object]) -> bool:
@@ -281,7 +283,7 @@ def _summary(rule: Rule) -> str:
 class WindowsFirewallRule(ScriptedModule[DesiredRule, FirewallState]):
     def warnings(
         self, desired: DesiredRule, state: FirewallState, _diff: Diff, _ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         is_open = desired.opens_everything and not state.rules  # an existing rule keeps its limits
         return [open_ports_warning(desired.name)] if is_open else []
 

@@ -60,6 +60,7 @@ from preflight.modules.windows.support.registry_data import (
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 from preflight.project.nested import as_dict
 from preflight.project.playbook.model import is_builtin_action
+from preflight.warnings import Warn
 
 _HIVES = {
     "HKLM": "HKEY_LOCAL_MACHINE",
@@ -315,7 +316,7 @@ class _RegistryModule(ScriptedModule[DesiredKey, KeyState]):
             if desired.values[0].patch != _VISIBLE_TASKBAR:
                 if ctx.unapplied:  # a restart may sign it in
                     raise ModuleError(message) from exc
-                ctx.warn(f"{message}: apply again then")
+                ctx.warn(Warn.NEEDS_FIRST_SIGN_IN.saying(f"{message}: apply again then"))
             return CheckResult(needs_change=False, message=message, resources=exc.resources)
 
 

@@ -32,6 +32,7 @@ from preflight.modules.support.elevation import (
 from preflight.modules.support.params import bind
 from preflight.modules.windows.support.programs import run_script_as_system, temporary_script
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule, script
+from preflight.warnings import Warn
 
 _Scope = Literal["current_user", "all_users", "provisioned", "both"]
 _COMBINED_SCOPES = {"both": ("provisioned", "all_users")}
@@ -122,8 +123,10 @@ class RemoveAppxPackagesModule(ScriptedModule[RemoveAppxPackagesParams, Installe
             ctx.output("err", f"{failure.id}: {failure.reason}")
         if not result.has_all_users:
             ctx.warn(
-                "this version of Windows removes apps only for the account that runs the task: "
-                "for another account, use scope: current_user with become"
+                Warn.APPS_REMOVED_FOR_ONE_ACCOUNT.saying(
+                    "this version of Windows removes apps only for the account that runs the task: "
+                    "for another account, use scope: current_user with become"
+                )
             )
         elif retry := [failure.id for failure in result.failed if failure.scope == "all_users"]:
             text = script("run-remove-apps").text

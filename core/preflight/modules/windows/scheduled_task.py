@@ -77,6 +77,7 @@ from preflight.modules.windows.support.task_times import (
 )
 from preflight.modules.windows.support.task_xml import Task, read_task, write_task
 from preflight.project.playbook.model import TaskSpec
+from preflight.warnings import NamedWarning, Warn
 
 _BUILTIN_SIDS = {**SERVICE_SIDS, "users": USERS_SID}
 _LOGON_TYPES = {"S4U": 2, "InteractiveToken": 3, "Group": 4}
@@ -333,7 +334,7 @@ def _needs_elevation(args: Args) -> bool:
     return not is_timed or bool(args.get("run_as")) or args.get("run_level") == "highest"
 
 
-def _lint(task: TaskSpec) -> Iterator[str]:
+def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     params = task.params
     account = str(params.get("run_as", ""))
     needs_session = "{{" not in account and builtin_name(account) not in SERVICE_SIDS
@@ -341,10 +342,14 @@ def _lint(task: TaskSpec) -> Iterator[str]:
         return
     if needs_session and params.get("trigger", "startup") == "startup":
         message = "trigger startup fires before anyone signs in, so a user's task does not run"
-        yield f"{message}: set run_as: SYSTEM, or trigger: onlogon with run_as"
+        yield Warn.TASK_NEEDS_SIGN_IN.saying(
+            f"{message}: set run_as: SYSTEM, or trigger: onlogon with run_as"
+        )
     elif not account.strip():
         message = "without run_as, a new task runs only while the connecting account is signed in"
-        yield f"{message} at the screen: set run_as to SYSTEM, Users or an account"
+        yield Warn.TASK_NEEDS_SIGN_IN.saying(
+            f"{message} at the screen: set run_as to SYSTEM, Users or an account"
+        )
 
 
 def _trial(machine: Machine) -> Trial:
@@ -365,14 +370,17 @@ class _ScheduledTaskModule(ScriptedModule[DesiredTask, TaskState]):
 
     def warnings(
         self, params: DesiredTask, state: TaskState, diff: Diff, _ctx: TaskContext
-    ) -> list[str]:
+    ) -> list[NamedWarning]:
         """Warn about losing a stored password, unless the new account needs none."""
         needs_session = diff.steps.get("logon_type") not in (None, _SERVICE_LOGON)
         if not (needs_session and state.xml and read_task(state.xml).logon in _PASSWORD_LOGONS):
             return []
         return [
-            f"changing {_title(params)} discards its stored password, so it runs only while its "
-            "account is signed in: for a background job, set run_as: SYSTEM"
+            Warn.STORED_PASSWORD_LOST.saying(
+                f"changing {_title(params)} discards its stored password, so it runs only "
+                "while its "
+                "account is signed in: for a background job, set run_as: SYSTEM"
+            )
         ]
 
     def unmet(self, params: DesiredTask, state: TaskState, /) -> list[Change]:

@@ -11,7 +11,6 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.modules.service import (
     ServiceParams,
-    missing_warning,
     wait_for_earlier_tasks,
     without_earlier_state,
 )
@@ -132,13 +131,11 @@ def _diff_status(params: ServiceParams, service: ServiceState) -> Diff:
 class WindowsService(ScriptedModule[ServiceParams, ServiceState]):
     """Creates, configures, starts, stops and removes a service."""
 
-    def warnings(
-        self, params: ServiceParams, state: ServiceState, diff: Diff, ctx: TaskContext
-    ) -> list[str]:
-        if state.name or diff.changes or params.ensure == "absent":
-            return []
-        wait_for_earlier_tasks(params, ctx)
-        return [missing_warning(params)]
+    async def inspect(self, params: ServiceParams, ctx: TaskContext) -> ServiceState:
+        state = await super().inspect(params, ctx)
+        if not state.name and params.only_switches_off and params.ensure != "absent":
+            wait_for_earlier_tasks(params, ctx)
+        return state
 
     def is_free_text(self, _params: ServiceParams, change: Change) -> bool:
         return change.path.endswith("(command)")

@@ -14,6 +14,7 @@ from preflight.modules.support.params import unsupported_on_windows
 from preflight.modules.user import UserParams, bind_user
 from preflight.modules.windows.support.accounts import GROUP_SIDS, USERS_SID, group_identity
 from preflight.modules.windows.support.scripted import ScriptedModule
+from preflight.warnings import NamedWarning, Warn
 
 _GROUP_NAMES = {sid: name.title() for name, sid in GROUP_SIDS.items()}
 _POSIX_ONLY = ("password_hash", "home", "shell", "uid", "system")
@@ -114,11 +115,15 @@ def _diff_flags(params: UserParams, state: AccountState) -> tuple[list[Change], 
 class _UserModule(ScriptedModule[UserParams, AccountState]):
     def warnings(
         self, params: UserParams, state: AccountState, diff: Diff, _ctx: TaskContext, /
-    ) -> Sequence[str]:
+    ) -> Sequence[NamedWarning]:
         if not (state.stray_folder and diff.steps.get("profile")):
             return []
         problem = f"{state.stray_folder} exists, so the profile of {params.name} gets another name"
-        return [f"{problem}: move that folder away before the profile is created"]
+        return [
+            Warn.PROFILE_FOLDER_TAKEN.saying(
+                f"{problem}: move that folder away before the profile is created"
+            )
+        ]
 
 
 MODULE = _UserModule(

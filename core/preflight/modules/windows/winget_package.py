@@ -10,7 +10,7 @@
 
 Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget reports the
 installed version only as `> 3.0`. If you ask for 3.0 or later, the task then assumes that your
-version is installed, and warns.
+version is installed.
 
 winget refuses to downgrade, so remove the package in an earlier task.
 
@@ -57,6 +57,7 @@ from preflight.modules.windows.support.installers import (
 )
 from preflight.modules.windows.support.programs import call_as_system, run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check
+from preflight.warnings import Warn
 
 # Success, already installed, and no applicable update.
 _SUCCESS = (0, 0x8A150061, 0x8A15002B)
@@ -145,10 +146,6 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
         state = await run_check("winget_package", {"packages": query}, _WingetState, ctx)
         if state.problem:
             state = await _inspect_as_system(packages, query, state, ctx)
-        for package in packages:
-            listed = state.versions.get(package.id.lower(), "")
-            if package.version is not None and listed.startswith(">"):
-                ctx.warn(f"{package.id}: winget does not know the exact version, only {listed}")
         return state
 
     def compare(self, package: WingetPackage, state: _WingetState) -> list[Change]:
@@ -174,7 +171,11 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
         if result.exit_code % 2**32 == _NO_INSTALLER:
             if state.is_system:  # without a scope, it might be installed for SYSTEM alone
                 raise ModuleError(f"{package.id} has no installer for all accounts: {_SIGN_IN}")
-            ctx.warn(f"{package.id} has no {package.scope} installer: trying without a scope")
+            ctx.warn(
+                Warn.PACKAGE_SCOPE_IGNORED.saying(
+                    f"{package.id} has no {package.scope} installer: trying without a scope"
+                )
+            )
             result = await _run_winget(_arguments(package, scoped=False), state, ctx)
         code = result.exit_code % 2**32
         if code == _RESTART_FIRST:

@@ -22,6 +22,7 @@ from typing import NamedTuple, TypeGuard
 from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.model import bundled_name, resolve_source
 from preflight.system import packed
+from preflight.warnings import NamedWarning, Warn
 
 SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
 """Params that may well name a source."""
@@ -57,7 +58,7 @@ class SourceLookup(NamedTuple):
     folders: Sequence[Path]
     working_dir: Path
 
-    def find(self, name: str, warn: Callable[[str], None] = lambda _: None) -> Path:
+    def find(self, name: str, warn: Callable[[NamedWarning], None] = lambda _: None) -> Path:
         """Return the absolute path of a source, which may be missing."""
         fallback = self._as_plugin_sees(name)
         if bundled_name(name) or (self._is_command_line and packed.exists(fallback)):
@@ -67,7 +68,12 @@ class SourceLookup(NamedTuple):
             return found
         if not packed.exists(fallback):
             return fallback if self._is_command_line else found
-        warn(f"the source {name} was found only in the current folder: move it beside the playbook")
+        warn(
+            Warn.SOURCE_IN_CURRENT_FOLDER.saying(
+                f"the source {name} was found only in the current folder: "
+                "move it beside the playbook"
+            )
+        )
         return fallback
 
     def undeclared_sources(self, args: Mapping[str, object]) -> set[tuple[str, Path]]:
@@ -86,7 +92,11 @@ class SourceLookup(NamedTuple):
         return {(name, path) for name, path in found if packed.exists(path)}
 
     def with_full_paths(
-        self, args: Mapping[str, object], schema: object, runs_in: Path, warn: Callable[[str], None]
+        self,
+        args: Mapping[str, object],
+        schema: object,
+        runs_in: Path,
+        warn: Callable[[NamedWarning], None],
     ) -> dict[str, object]:
         """Replace each declared path, and each source that cannot be opened from ``runs_in``.
 
@@ -108,7 +118,11 @@ class SourceLookup(NamedTuple):
             if leads_to(runs_in, value, path) or not packed.exists(path):
                 return value
             fix = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
-            warn(f"{key} {value} reaches the plugin as a full path on the controller: {fix}")
+            warn(
+                Warn.PLUGIN_PATH_UNDECLARED.saying(
+                    f"{key} {value} reaches the plugin as a full path on the controller: {fix}"
+                )
+            )
             return _as_text(path, value)
 
         properties = as_dict(as_dict(schema).get("properties"))

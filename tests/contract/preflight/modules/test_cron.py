@@ -110,15 +110,15 @@ async def test_file_gets_a_final_newline_and_goes_with_its_last_line(bench, cron
     assert os.listdir(cron.files) == []
 
 
-async def test_warns_about_crons_shell_and_path_unless_they_are_set(bench, cron):
+async def test_warns_about_crons_path_unless_it_is_set(bench, cron):
     warnings = []
-    bench.change_context(on_warning=warnings.append)
+    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
     await bench.check("cron", **{**JOB, "job": "echo nologin '; nologin &>'; /usr/sbin/nologin"})
     job = {**JOB, "job": "cd / && nologin &> log"}
     await bench.check("cron", **job)
     cron.run("crontab -", b"SHELL=/bin/bash\nPATH=/usr/sbin\n")
     await bench.check("cron", **job)
-    expected = ["write >FILE 2>&1"]
+    expected = []
     if not cron.run("grep -s ^PATH= /etc/environment || true"):
         expected.append("write /usr/sbin/nologin")
     assert [warning.rpartition(": ")[2] for warning in warnings] == expected

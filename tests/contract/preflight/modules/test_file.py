@@ -510,8 +510,6 @@ async def test_replacing_the_file_of_another_account_warns(bench):
     [
         ("file", {"content": "{%- if muted %}a{% endif %}"}, "{% if %} is written out as text"),
         ("file", {"content": "date +{%s} {{ a }}"}, ""),
-        ("file", {"content": "a", "ensure": "absent"}, "ignores content"),
-        ("file", {"content": "a", "ensure": "{{ wanted }}"}, ""),
         ("file", {"dest": "/logs/*.log", "ensure": "absent"}, "* is not expanded"),
         ("file", {"dest": "/logs/{{ 2 * day }}", "ensure": "absent"}, ""),
         ("symlink", {"path": "/logs/*", "ensure": "absent"}, "* is not expanded"),
@@ -521,7 +519,7 @@ async def test_replacing_the_file_of_another_account_warns(bench):
     ],
 )
 def test_lint(module, params, warning):
-    found = "".join(BUILTINS[module].lint(SimpleNamespace(params=params)))
+    found = "".join(map(str, BUILTINS[module].lint(SimpleNamespace(params=params))))
     assert warning in found
     assert bool(found) == bool(warning)
 

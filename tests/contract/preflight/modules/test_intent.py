@@ -21,7 +21,7 @@ ACCOUNT, ROOT = (4321, 4322), (0, 0)
 @pytest.fixture
 def warnings(bench):
     found = []
-    bench.change_context(on_warning=found.append)
+    bench.change_context(on_warning=lambda warning: found.append(str(warning)))
     return found
 
 
@@ -129,10 +129,7 @@ async def test_a_link_into_memory(bench, warnings):
 @pytest.mark.parametrize(
     ("params", "count"),
     [
-        ({"schedule": "0 3 1-7 * mon"}, 1),
-        ({"schedule": "0 3 * * mon"}, 0),
-        ({"schedule": "0 3 1 * *"}, 0),
-        ({"variable": "PATH", "value": "$HOME/bin:/bin"}, 1),
+        ({"variable": "PATH", "value": "$PATH:/opt/bin"}, 1),
         ({"variable": "TOKEN", "value": "a$b"}, 0),
     ],
 )
@@ -157,8 +154,6 @@ async def test_a_private_folder_of_root_in_a_home(bench, home, warnings):
     await bench.converge("directory", path=str(path), mode="0700", owner="root")
     assert owners(path) == {ROOT}
     assert not warnings
-    await bench.check("directory", path=str(path), mode="0700")
-    assert "reserves it for root" in warnings[0]
 
 
 async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from preflight.errors import ModuleError, Reason
-from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
+from preflight.interfaces.effects import CHANGES_ANYTHING
 from tests.support.modules import Workbench
 from tests.support.stub_programs import first_on_path, write_program
 
@@ -134,15 +134,10 @@ async def test_restarted_always_needs_a_change(
     )
 
 
-async def test_stopping_a_missing_unit_warns_unless_the_playbook_explains_it(bench, report_state):
+async def test_stopping_a_missing_unit_is_ok_unless_a_task_may_install_it(bench, report_state):
     report_state("inactive", "", "not-found")
-    warnings = []
-    bench.change_context(on_warning=warnings.append)
-    removal = Effects(on_path("deletes", "/etc/systemd/system/web.service"))
-    for planned in (list, lambda: [removal]):
-        bench.change_context(planned_effects=planned)
-        assert not (await bench.check("service", name="web", state="stopped")).needs_change
-        assert warnings == ["there is no service web to switch off: is the name right?"]
+    result = await bench.check("service", name="web", state="stopped")
+    assert (result.needs_change, result.message, bench.lines) == (False, "web does not exist", [])
     bench.change_context(unapplied=[CHANGES_ANYTHING])
     with pytest.raises(ModuleError, match="not found"):  # which a dry run shows as waiting
         await bench.check("service", name="web", state="stopped")

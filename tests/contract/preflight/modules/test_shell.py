@@ -186,30 +186,6 @@ async def test_warns_when_a_background_child_is_killed(bench: Workbench) -> None
     assert warning.endswith("setsid PROGRAM >/dev/null 2>&1 &")
 
 
-async def test_warns_only_about_a_cd_whose_failure_is_swallowed(bench: Workbench) -> None:
-    warnings: list[str] = []
-    bench.change_context(on_warning=warnings.append, dry_run=True)
-    for line, expected in [  # the number of warnings in a check, and in an apply
-        ("cd /no/pe && make", (1, 1)),
-        ("# it's built here\nset -u; cd '/no/pe' &&\n make 2>&1", (1, 1)),
-        ('for d in pe; do cd -- "/no/$d" && make; done', (0, 1)),
-        ("cat <<E\nit's (\nE\ntrue && cd /no/pe && make", (0, 1)),
-        ("cd / && test -d /no/pe && make", (0, 0)),
-        ("[ -d /no/pe ] && cd /no/pe && make", (0, 0)),
-        (f"mkdir {bench.folder}/a; cd {bench.folder}/a && ls", (0, 0)),
-        ("cd / && true; cd /no/pe && { make; make; } || true", (0, 0)),
-        ("(cd /no/pe && make; true) || true", (0, 0)),
-        ("if cd /no/pe && make; then ls; fi", (0, 0)),
-        ("cd /no/pe 2>/dev/null && make", (0, 0)),
-        ("cd /no/pe && make\ncode=$?", (0, 0)),
-        ("for d in /no/pe /; do cd $d && break; done", (0, 0)),
-    ]:
-        for phase, count in zip((bench.check, bench.apply), expected, strict=True):
-            warnings.clear()
-            await phase("shell", script=f"{line}\necho done")
-            assert [text.split(",")[0] for text in warnings] == ["cd /no/pe fails"] * count, line
-
-
 async def test_advice_for_a_home_suits_a_become_user(bench: Workbench) -> None:
     with pytest.raises(ModuleError, match="or the full path for a become user"):
         await bench.check("shell", cmd="true", creates="$HOME/once")

@@ -286,7 +286,7 @@ async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obst
         monkeypatch.setattr("preflight.modules.support.transfer.posix._chmod", lambda _: "true")
     await bench.apply("sync", **task)
     assert program.stat().st_mode & 0o777 == 0o640
-    assert ": run; run chmod +x" in bench.lines.pop()[1]
+    assert (": run; run chmod +x" in str(bench.lines)) == (obstacle != "other task")
 
 
 async def test_private_file_stays_so_in_an_archive_or_as_advised(bench, task):

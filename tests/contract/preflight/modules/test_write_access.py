@@ -55,7 +55,7 @@ def path(bench):
 @pytest.fixture
 def warnings(bench):
     messages = []
-    bench.change_context(on_warning=messages.append)
+    bench.change_context(on_warning=lambda warning: messages.append(str(warning)))
     return messages
 
 

@@ -83,7 +83,7 @@ def test_a_reload_warns_about_unsaved_settings(running, ensure, expected):
     rule = MODULE.bind({"name": "ssh", "ports": 22, "ensure": ensure})
     state = FirewallState(firewalld("", "ssh mdns", running), [])
     warnings = MODULE.warnings(rule, state, MODULE.diff(rule, state), None)
-    assert [expected in text for text in warnings] == ([True] if expected else [])
+    assert [expected in each.text for each in warnings] == ([True] if expected else [])
 
 
 def test_two_ufw_rules_cannot_share_an_entry():

@@ -15,13 +15,10 @@ HANDLER = {"on_change": ["Setting"]}
         ("reboot", {}, {"when": "r.changed", "reads": {"a": "r"}}, "write condition: always"),
         ("reboot", {"condition": "if_needed"}, HANDLER, ""),
         ("reboot", {}, {"when": "facts.cpus > 1"}, ""),
-        ("service", {"name": "a"}, {}, "set state or startup_type"),
         ("service", {"name": "a", "state": "running"}, HANDLER, "write restarted"),
         ("service", {"name": "a", "state": "running", "startup_type": "automatic"}, HANDLER, ""),
-        ("user", {"name": "a", "groups": []}, {}, "set only_groups"),
-        ("user", {"name": "a", "groups": [], "only_groups": True}, {}, ""),
     ],
 )
 def test_warning(module, params, keys, warning):
     task = TaskSpec(key="task", name="Task", module=module, params=params, **keys)
-    assert [warning in text for text in BUILTINS[module].lint(task)] == [True] * bool(warning)
+    assert [warning in each.text for each in BUILTINS[module].lint(task)] == [True] * bool(warning)

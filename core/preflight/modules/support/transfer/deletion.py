@@ -15,6 +15,7 @@ from preflight.modules.support.transfer.goal import Goal
 from preflight.modules.support.transfer.tree import Tree
 from preflight.sources.git_ignored import is_any_ignored
 from preflight.system.threads import run_in_thread
+from preflight.warnings import Warn
 
 _FILE_MANAGER_NAMES = (".ds_store", "thumbs.db", "desktop.ini")
 _PLACEHOLDERS = (
@@ -79,7 +80,7 @@ async def check_placeholders(
     if may_refuse and await run_in_thread(partial(is_any_ignored, goal.local_folder, lost)):
         cause = f"Git ignores the files that delete would remove from {goal.path}"
         raise EmptySourceError(f"{problem}, and {cause}: {_EMPTY_FIX}", goal.origin)
-    ctx.warn(f"{problem}, so delete empties {goal.path}")
+    ctx.warn(Warn.FOLDER_EMPTIED.saying(f"{problem}, so delete empties {goal.path}"))
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:

@@ -20,6 +20,7 @@ from preflight.modules.support.transfer.excludes import SQLITE_JOURNALS
 from preflight.modules.support.transfer.goal import Goal, Items
 from preflight.modules.support.transfer.tree import Tree
 from preflight.system.listing import first_few
+from preflight.warnings import NamedWarning, Warn
 
 _NAMED_FILES = 3
 
@@ -98,7 +99,7 @@ def set_by_others(
     return found
 
 
-def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list[str]:
+def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list[NamedWarning]:
     """Warn about the replaced files whose content another task changes too."""
     if not replaced:
         return []
@@ -113,7 +114,7 @@ def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list
         return []
     problem = f"this task overwrites what another task writes in {goal.path}"
     fix = f"add {first_few(names, _NAMED_FILES)} to exclude, or to keep if it is a default"
-    return [f"{problem}: {fix}"]
+    return [Warn.CONFLICTING_TASKS.saying(f"{problem}: {fix}")]
 
 
 def _is_own(effects: Effects, ctx: TaskContext) -> bool:
@@ -148,7 +149,9 @@ def _is_enabled(effects: Effects, *, if_unknown: bool) -> bool:
         return if_unknown
 
 
-def shared_folder_warnings(goal: Goal, removals: Sequence[str], ctx: TaskContext) -> list[str]:
+def shared_folder_warnings(
+    goal: Goal, removals: Sequence[str], ctx: TaskContext
+) -> list[NamedWarning]:
     """Warn about the first removal in a folder that another task also copies to."""
     if not removals:
         return []
@@ -156,7 +159,11 @@ def shared_folder_warnings(goal: Goal, removals: Sequence[str], ctx: TaskContext
     for name in sorted(removals):
         if shared.intersection(containers(_resource(goal, name))):
             problem = f"delete removes {name!r} from {goal.path}, where another task copies files"
-            return [f"{problem}: if it is one of them, add {'/' + name!r} to exclude"]
+            return [
+                Warn.CONFLICTING_TASKS.saying(
+                    f"{problem}: if it is one of them, add {'/' + name!r} to exclude"
+                )
+            ]
     return []
 
 

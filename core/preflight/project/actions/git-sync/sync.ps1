@@ -102,10 +102,10 @@ function Test-LfsPointer {
 # Warn about what the checkout lacks, unless the task says whether it wants that.
 function Write-Omission {
     if (-not $env:SYNC_SUBMODULES -and (Test-StaleSubmodule $dest)) {
-        [Console]::Error.WriteLine("preflight-warning: $dest has empty or outdated submodules: set submodules: true, or false if that is intended")
+        [Console]::Error.WriteLine("preflight-warning: submodule_missing: $dest has empty or outdated submodules: set submodules: true, or false if that is intended")
     }
     if (-not $env:SYNC_LFS -and (Test-LfsPointer)) {
-        [Console]::Error.WriteLine("preflight-warning: $dest has placeholders instead of its Git LFS files: set lfs: true, or false if that is intended")
+        [Console]::Error.WriteLine("preflight-warning: lfs_pointer: $dest has placeholders instead of its Git LFS files: set lfs: true, or false if that is intended")
     }
 }
 
@@ -168,7 +168,7 @@ function Save-LocalChange([string]$Commit) {
     if ($missed) {
         $text += "; too large or failed to copy: $($missed -join ', ')"
     }
-    [Console]::Error.WriteLine("preflight-warning: $text")
+    [Console]::Error.WriteLine("preflight-warning: local_changes_discarded: $text")
 }
 
 function Test-Change {

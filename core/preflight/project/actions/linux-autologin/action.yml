@@ -109,7 +109,7 @@ tasks:
       args:
         - -c
         - |
-          advise() { printf 'preflight-missing: %s\n' "$1" >&2; exit 0; }
+          advise() { printf 'preflight-missing: autologin_may_fail: %s\n' "$1" >&2; exit 0; }
           manager=$(readlink /etc/systemd/system/display-manager.service)
           manager=${manager##*/}
           manager=${manager%.service}

@@ -30,7 +30,7 @@ tasks:
           cd -- / || exit 2
 
           fail() { echo "$1" >&2; exit 2; }
-          warn() { printf 'preflight-warning: %s\n' "$1" >&2; }
+          warn() { printf 'preflight-warning: %s: %s\n' "$1" "$2" >&2; }
           flush() { sync -f -- "$SYNC_DEST" 2>/dev/null || sync; }
           # The ceiling stops Git from using an enclosing repository when this one is damaged.
           repo() (
@@ -91,7 +91,7 @@ tasks:
           overwritten_files() {
             [ "$head" != "$wanted" ] && others=$(unprotected_files) && [ -n "$others" ] || return 0
             {
-              { wanted_tree || warn "cannot tell whether untracked files in $SYNC_DEST would be overwritten"; } | as_lines
+              { wanted_tree || warn local_changes_discarded "cannot tell whether untracked files in $SYNC_DEST would be overwritten"; } | as_lines
               printf '\n%s\n' "$others"
             } | LC_ALL=C awk '
               $0 == "" { is_local = 1; next }
@@ -137,7 +137,7 @@ tasks:
             [ "$count" -gt 0 ] || exit 0
             [ "$count" -le 5 ] || names="$names and $((count - 5)) more"
             if [ -d "$copy" ]; then rm -rf -- "$store/$((last - 9))"; else copy=; fi
-            warn "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}${missed:+; too large or failed to copy: $(printf %.300s "$missed")}"
+            warn local_changes_discarded "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}${missed:+; too large or failed to copy: $(printf %.300s "$missed")}"
           )
 
           differs() { echo "$SYNC_DEST: $1"; exit 1; }
@@ -239,7 +239,7 @@ tasks:
             heir=$(stat -c %u:%g .) top=$PWD
             home=$(getent passwd "${heir%:*}" | cut -d: -f6)
             case $top/ in */home/?* | "${home:-/home}"/*) ;; *) exit 0 ;; esac
-            warn "$SYNC_DEST is in an account's home, but belongs to root: if the account must write to it, clone it with become: {user: NAME}"
+            warn checkout_owned_by_root "$SYNC_DEST is in an account's home, but belongs to root: if the account must write to it, clone it with become: {user: NAME}"
             cd / && cd -P -- "$SYNC_DEST" || exit
             while cd -P ..; do
               case $PWD in "$top"/*) chown "$heir" . ;; *) break ;; esac
@@ -304,13 +304,13 @@ tasks:
               find_url || continue
               folder=$SYNC_DEST/$path
               if [ -e "$folder" ] && { ! is_real_folder || { [ ! -e "$folder/.git" ] && [ -n "$(ls -A -- "$folder")" ]; }; }; then
-                warn "the submodule $folder is not fetched, because other files are there: remove them, or set submodules: false"
+                warn submodule_missing "the submodule $folder is not fetched, because other files are there: remove them, or set submodules: false"
                 continue
               fi
               # As in "git submodule", a URL that a repository names may not use every protocol.
               export GIT_PROTOCOL_FROM_USER=0
               if [ ! -e "$folder/.git" ] && ! git ls-remote -- "$url" HEAD >/dev/null 2>&1 </dev/null; then
-                warn "the submodule $folder is empty, because its repository cannot be read: check its URL and access, or set submodules: false"
+                warn submodule_missing "the submodule $folder is empty, because its repository cannot be read: check its URL and access, or set submodules: false"
                 continue
               fi
               (SYNC_REPO=$url SYNC_DEST=$folder wanted=$commit; visit "$1") </dev/null
@@ -347,7 +347,7 @@ tasks:
           visit_lfs() {
             has_lfs_pointers || return 0
             if ! git lfs version >/dev/null 2>&1; then
-              warn "$SYNC_DEST has placeholders instead of its Git LFS files: install the package git-lfs first"
+              warn lfs_pointer "$SYNC_DEST has placeholders instead of its Git LFS files: install the package git-lfs first"
             elif [ -z "$GIT_LFS_SKIP_SMUDGE" ] && ! repo lfs env | grep -E '^Fetch(In|Ex)clude=' >/dev/null; then
               [ "$1" = apply ] || differs "its Git LFS files would be fetched"
               repo lfs install --local --skip-repo >&2 && with_origin lfs pull >&2 && flush && ! has_lfs_pointers ||
