@@ -22,6 +22,7 @@ from preflight.validation.secrets import (
     validate_secrets,
 )
 from preflight.validation.tasks import (
+    conditional_param_problems,
     known_param_problems,
     missing_keys,
     source_warnings,
@@ -130,6 +131,12 @@ def _missing_sources(prepared: Prepared) -> Iterator[NamedWarning]:
         yield prepared.playbook.as_warning(Warn.MISSING_SOURCE, problem)
 
 
+def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:
+    playbook = prepared.playbook
+    for problem in conditional_param_problems(playbook, prepared.discovery, prepared.plans):
+        yield playbook.as_warning(Warn.INVALID_PARAM, problem)
+
+
 def _duplicate_addresses(prepared: Prepared) -> Iterator[NamedWarning]:
     return duplicate_addresses(plan.host for plan in prepared.plans)
 
@@ -152,6 +159,7 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
     Warn.WRONG_RECIPIENTS: _wrong_recipients,
     Warn.MISREAD_VALUE: partial(_in_sources, misread_values),
     Warn.PLAINTEXT_PASSWORD: partial(_in_sources, lambda source: plaintext_passwords([source])),
+    Warn.INVALID_PARAM: _invalid_params,
     Warn.MISSING_SOURCE: _missing_sources,
     Warn.DUPLICATE_ADDRESS: _duplicate_addresses,
     Warn.PARAMS_NOT_VALIDATED: _unvalidated_plugins,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
@@ -29,6 +30,9 @@ from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
 from preflight.system.paths import case_hint, expand_user
 from preflight.validation.prerender import prerender
+
+_TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
+_NAME = re.compile(r"\b(?!vars\b)[A-Za-z_]\w*")
 
 
 @pause_collector()
@@ -198,14 +202,43 @@ def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
 
 def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
-    if task.tolerates_failure or task.on_change:
-        return False
+    return not (task.tolerates_failure or task.on_change) and _decided(task, renderer) is True
+
+
+def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
+    """Return whether a task's first item runs, or ``None`` if the variables do not decide that."""
     items = renderer.for_each(task)
     first = next(renderer.item_scopes(task, items.value), None) if items.is_known else None
-    if first is None:
-        return False
-    runs = renderer.runs(task, first)
-    return runs.is_known and bool(runs.value)
+    runs = None if first is None else renderer.runs(task, first)
+    return bool(runs.value) if runs is not None and runs.is_known else None
+
+
+def conditional_param_problems(
+    playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan]
+) -> Iterator[Problem]:
+    """Report the bad values of tasks that may or may not run. They are no reason to refuse."""
+    renderer, selected = OfflineRenderer.shared_by(plans), _not_skipped(plans)
+    for task in playbook.tasks:
+        if task.key not in selected or _always_runs(task, selected):
+            continue
+        if not (has_template(task.params) and is_builtin(task.module, discovery.names)):
+            continue
+        if _is_certain_to_run(task, renderer) or _may_exclude_bad_values(task, renderer):
+            continue
+        with suppress(PreflightError):  # the condition may guard against a template's error
+            rendered = prerender(task, renderer)
+            yield from (*_param_problems(rendered), *_partial_param_problems(rendered))
+
+
+def _may_exclude_bad_values(task: TaskSpec, renderer: OfflineRenderer) -> bool:
+    """Return whether a condition is false, or is about something that the params read."""
+    decided = _decided(task, renderer)
+    if decided is not None:
+        return not decided
+    if task.action is not None:  # an input has another name outside its action
+        return True
+    templates = " ".join(_TEMPLATE.findall(" ".join(texts_in(task.params))))
+    return not set(_NAME.findall(templates)).isdisjoint(_NAME.findall(str(task.when)))
 
 
 def missing_keys(plans: Sequence[TargetPlan]) -> list[Problem]:

@@ -33,6 +33,7 @@ class Warn(StrEnum):
     CONFLICTING_TASKS = auto()
     CONSTANT_CONDITION = auto()
     HIDDEN_VARIABLE = auto()
+    INVALID_PARAM = auto()
     LOGIN_ENVIRONMENT = auto()
     LOST_BACKSLASHES = auto()
     MISSING_SOURCE = auto()

@@ -103,17 +103,18 @@ def test_an_assert_that_guards_the_variable_gives_its_advice(site):
 
 
 @pytest.mark.parametrize(
-    ("keys", "code"),
+    ("keys", "verdict"),
     [
-        ({"when": "vars.on"}, 2),
-        ({"when": "item == 1", "for_each": [1, 2]}, 2),
-        ({"when": "not vars.on"}, 0),
-        ({"when": "vars.mode != 'rw'"}, 0),
-        ({"when": "facts.hostname == 'x'"}, 0),
-        ({"when": "vars.on", "ignore_errors": True}, 0),
+        ({"when": "vars.on"}, "error"),
+        ({"when": "item == 1", "for_each": [1, 2]}, "error"),
+        ({"when": "facts.hostname == 'x'"}, "warning"),
+        ({"when": "vars.on", "ignore_errors": True}, "warning"),
+        ({"when": "not vars.on"}, ""),
+        ({"when": "facts.hostname == 'x' and vars.mode != 'rw'"}, ""),
     ],
 )
-def test_a_true_condition_does_not_hide_a_bad_value_from_validate(site, keys, code):
+def test_a_condition_hides_a_bad_value_only_if_it_may_exclude_it(site, keys, verdict):
     task = {"file": {"dest": "f", "mode": "{{ vars.mode }}"}, **keys}
     site.playbook(task, vars={"on": True, "mode": "rw"})
-    site.run("validate", "site.yml", code=code)
+    output = site.run("validate", "site.yml", code=2 if verdict == "error" else 0)
+    assert ("[invalid_param]" in output) == (verdict == "warning")
