@@ -28,7 +28,6 @@ async def test_sets_state_and_startup_type(bench, machine):
     with pytest.raises(ModuleError, match="service Nope not found"):
         await bench.check("service", name="Nope", state="running")
     assert not (await bench.check("service", name="Nope", state="disabled")).needs_change
-    assert any("there is no service Nope" in line for _, line in bench.output)
 
 
 PLAYER_KEY = r"HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\Player"

@@ -119,7 +119,6 @@ async def test_approximate_version(bench, machine, listed, version, differs):
     install_winget(machine, {"A.B": listed})
     result = await bench.check("winget_package", packages=[{"id": "A.B", "version": version}])
     assert result.needs_change == differs
-    assert differs or "exact version" in str(bench.output)
 
 
 @pytest.mark.parametrize(

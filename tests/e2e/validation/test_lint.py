@@ -84,7 +84,7 @@ def test_warns_about_shell_variable_in_args(tmp_path: Path) -> None:
         "  - shell: {cmd: /bin/sh, args: [-c, $HOME/play]}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    message = "is not expanded, because no shell runs: write {{ env.HOME }}"
+    message = "is not expanded, because no shell runs: write {{ env.HOME }} [unexpanded_variable]"
     assert (result.code, result.err.splitlines()) == (
         0,
         [

@@ -88,8 +88,8 @@ def set_by_others(
 
     planned = ctx.planned_effects()
     earlier = list(takewhile(lambda each: not _is_own(each, ctx), planned))
-    for effects in earlier if goal.build else ():
-        if _may_change_content(effects):
+    if goal.build:
+        for effects in filter(_may_change_content, earlier):
             leave_to(effects)
     for effects in planned[len(earlier) :]:
         for read in effects.reads:  # it needs the source's version
