@@ -75,6 +75,8 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         assert machine.run("cat /proc/sys/kernel/random/boot_id") != boot_id
         first = only_copy(machine, tmp_path / "first.png")
 
+        # A crash in the first minute after the sign-in would be forgiven.
+        machine.wait_for(f"[ $(ps -o etimes= -p {first}) -gt 60 ]")
         machine.run(f"kill -KILL {first}; echo '# mine' >>/opt/crystal/settings.conf")
         machine.wait_for(f"[ ! -e /proc/{first} ]")
         assert only_copy(machine, tmp_path / "killed.png") != first
@@ -93,6 +95,7 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
             "apply", "exhibits.yml", "--tags", "app", "--waves", "1,rest", "--soak", "0", code=1
         )
         assert "crystal has crashed" in output
+        assert "last output: " in output
         assert "HALTED in wave 1" in output
         assert "wave 2 starts" not in output
         run("fetch", "-t", "minerals", "--become", LOG)

@@ -69,7 +69,8 @@ log() { printf '%s preflight: %s\n' "$(date '+%F %T')" "$*"; }
 has() { command -v "$1" >/dev/null; }
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 has_lasted() { [ $((now - $1)) -ge "$2" ]; } # since an uptime, for a number of seconds
-read_request() { read -r request 2>/dev/null <"$app/request" || request=none; }
+print_request() { cat "$app/request" 2>/dev/null || echo none; }
+has_new_request() { [ "$(print_request)" != "$served" ]; }
 
 # Anyone can write this file. It is empty for a moment while an apply does.
 print_token() { head -c 64 $changed 2>/dev/null | LC_ALL=C tr -cd 'A-Za-z0-9-'; }
@@ -144,7 +145,8 @@ is_reporter() {
 has_window() {
   read_process "$1" && ! is_reporter || return
   case $comm in # these use the libraries, but show nothing
-    unclutter* | xdotool | xset* | xrandr | xinput | xprop | xdpyinfo | xwininfo | xhost | wmctrl | pactl | paplay) return 1 ;;
+    unclutter* | xdotool | xset* | setxkbmap | xmodmap | xrandr | xinput | xhost) return 1 ;;
+    xprop | xdpyinfo | xwininfo | wmctrl | pactl | paplay) return 1 ;;
   esac
   grep -qsE '/lib(X11|xcb|wayland-client)[.-]' "/proc/$1/maps" || { [ $? = 2 ] && is_alive "$1"; }
 }
@@ -312,29 +314,28 @@ follow_window() {
   fi
 }
 
+# Kill what is left of a try, and return its exit code.
 end_probe() {
-  send_signal KILL "$probe_pid $(marked_with "$(mark probe)")"
-  [ -z "$probe_pid" ] || wait "$probe_pid" 2>/dev/null
+  ! is_alive "$probe_pid" || send_signal KILL "$probe_pid"
+  send_signal KILL "$(marked_with "$(mark probe)")"
+  tried_pid=$probe_pid probe_pid=''
+  [ -z "$tried_pid" ] || wait "$tried_pid" 2>/dev/null
 }
 
 # Start a try, or collect its result. Set $probe_failed to the time since which none has passed.
 follow_probe() {
   if [ -n "$probe_pid" ]; then
     if is_alive "$probe_pid" && ! has_lasted "$probe_tried" $((TRY_S + 1)); then return; fi
-    is_alive "$probe_pid" || { wait "$probe_pid" 2>/dev/null; result=$? probe_pid=''; }
-    [ -z "$probe_pid" ] || result=timeout
     end_probe
-    probe_pid=
-    case $result in
+    case $? in
       0) probe_failed='' never_passed=false ;;
       126 | 127) probe_failed=${probe_failed:-$now} probe_fault="has a probe that cannot be run" ;;
       *) probe_failed=${probe_failed:-$now} probe_fault="fails its probe" ;;
     esac
   fi
-  if has_lasted "$probe_tried" $TRY_S; then
-    prlimit --locks="$(mark probe):" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
-    probe_pid=$! probe_tried=$now
-  fi
+  has_lasted "$probe_tried" $TRY_S || return
+  prlimit --locks="$(mark probe):" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
+  probe_pid=$! probe_tried=$now
 }
 
 # Set $grade for a fault. Takes its beginning if any, its limit, and whether a slow start explains it.
@@ -507,7 +508,6 @@ has_launcher() { [ -e "$state/$name.lock" ] && ! flock -ns "$state/$name.lock" t
 
 clean_up() {
   end_probe
-  probe_pid=
   end_processes processes
   [ -z "$killed" ] || log "$killed"
 }
@@ -544,7 +544,10 @@ watch_app() {
   code='' cause='' handed_over=false probe_tried=0 never_passed=true probe_fault="fails its probe" probe_failed=''
   [ -z "$probe$probe_command" ] || probe_failed=$now
   forget_window
-  while find_fault; report "$phase" "$fault"; [ "$phase" != overdue ] || is_blocked; do
+  while true; do
+    find_fault
+    report "$phase" "$fault"
+    if [ "$phase" = overdue ] && ! is_blocked; then break; fi
     sleep 1
     ticks=$((ticks + 1))
     [ $((ticks % 5)) != 0 ] || leave_with_session
@@ -583,8 +586,7 @@ run_once() {
   report ending
   wait_for_root
   clean_up
-  read_request
-  if is_blocked || [ "$request" != "$served" ]; then log "closed on request"; else schedule_restart $lasted; fi
+  if is_blocked || has_new_request; then log "closed on request"; else schedule_restart $lasted; fi
 }
 
 is_server_ready() {
@@ -597,8 +599,7 @@ is_server_ready() {
 
 # Takes the uptime of the sign-in, if that is what has started the launcher.
 supervise() {
-  read_request
-  served=$request signed_in=$1 token=$(print_token)
+  served=$(print_request) signed_in=$1 token=$(print_token)
   delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid=''
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
   forget_crashes
@@ -608,17 +609,14 @@ supervise() {
   log "supervising $name"
   while [ -e "$app/settings" ]; do
     leave_with_session
-    read_request
     # Begin again with the current settings, and the current version of this file.
-    [ "$request" = "$served" ] || exec $self supervise "$name"
+    if has_new_request; then exec $self supervise "$name"; fi
     follow_change
     report waiting "$awaited"
-    if ! is_blocked && [ "$now" -ge $due ] && is_server_ready && is_current; then run_once; else sleep 0.5; fi
+    # Root writes a request before it lifts a block, so look for one again.
+    if ! is_blocked && [ "$now" -ge $due ] && is_server_ready && ! has_new_request; then run_once; else sleep 0.5; fi
   done
 }
-
-# Root writes the request before it lifts a block, so this is asked last.
-is_current() { read_request; [ "$request" = "$served" ]; }
 
 # Become the only launcher of this app, after that of an earlier session has ended.
 launch() {
@@ -650,7 +648,7 @@ duration() {
   fi
 }
 
-# Set what "report" wrote. The launchers of 0.5.0 and 0.6.0 write only the first fields.
+# Set what "report" wrote, and fail if that is outdated. The launchers of 0.5.0 and 0.6.0 write only the first fields.
 read_report() {
   line=$(head -n 1 "$state/$name.status" 2>/dev/null)
   IFS='|' read -r record token early_exits early_after fault <<END
@@ -665,10 +663,8 @@ END
   elif [ -z "$early_exits" ]; then early_exits=0
   elif [ "${latest:-$token}" != "$token" ]; then forget_crashes # as the launcher is about to
   fi
-  is_current_report
+  [ "$served" = "$boot-$(print_request)" ]
 }
-
-is_current_report() { read_request; [ "$served" = "$boot-$request" ]; }
 
 # Set $verdict, $problem if something is amiss, $uptime if the app runs, and the count of crashes.
 assess() {
@@ -698,7 +694,7 @@ assess() {
 print_last_output() (
   export LC_ALL=C
   stamp='[0-9-]{10} [0-9:]{8} preflight: '
-  tail -c 50000 "$state/$name.log" | tr '\r\t' '\n ' | tac | sed -E "/${stamp}supervising /,\$d; s/$stamp.*//" |
+  tail -c 50000 "$state/$name.log" | tr '\r\t' '\n ' | tac | sed -E "/${stamp}supervising /,\$d; s/$stamp.*//; \\|^$self: |d" |
     sed -E 's/\x1b\[[0-9;?]*[A-Za-z]|\xc2[\x80-\x9f]|[[:cntrl:]]//g; s/^ +| +$//g' | cut -b -250 |
     awk '$0 != "" && !seen[$0]++ && ++count <= 3 { text = $0 (count > 1 ? " | " text : "") } END { printf "%s", text }' |
     tail -c 250 | iconv -c -f UTF-8 -t UTF-8
@@ -1083,10 +1079,11 @@ control() {
     processes) processes ;;
     other-copies) warn_of_other_copy ;;
     hold) hold_folder ;;
-    release | renew) # after a failed swap, and after a good one
+    release) make_programs_executable; release_if_held; for_neighbours release_if_held ;; # after a failed swap
+    renew)
       make_programs_executable
-      if [ "$verb" = renew ] && has_program && ! has_twin; then adopt_settings; fi
-      if [ "$verb" = renew ]; then release; else release_if_held; fi
+      if has_program && ! has_twin; then adopt_settings; fi
+      release
       for_neighbours release_if_held ;;
   esac
 }
