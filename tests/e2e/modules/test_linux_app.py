@@ -488,7 +488,7 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
 @pytest.mark.parametrize(
     ("inputs", "message"),
     [
-        ({"name": "../show"}, "name takes only"),
+        ({"name": "../show", "build": ""}, "name takes only"),
         ({"args": "--volume 5"}, "args is a list"),
         ({"environment": {"A;id": 1}}, "environment is a map"),
         ({"stop_timeout": 0}, "stop_timeout is a number"),
