@@ -29,7 +29,7 @@ class App:
         self.dest, self.saved = self.folder / "show", self.folder / "show.saved"
         self.task = {"dest": str(self.dest), "app": "show"}
         self.warnings = []
-        bench.change_context(on_warning=self.warnings.append)
+        bench.change_context(on_warning=lambda warning: self.warnings.append(str(warning)))
         (self.folder / "calls").touch()
         self.program(
             "preflight-app",
