@@ -162,7 +162,7 @@ def test_exhibit_that_ends_comes_back(machine, command, code, crashes):
     machine.tell("show.end", str(code))
     machine.wait_for("show started", 2)
     machine.wait_for_status("unhealthy" if crashes else "healthy", crashes)
-    starts = machine.app.log().count("preflight: starting")
+    starts = machine.app.log().count(": starting ")
     assert starts == (1 if command is PLAYLIST else 2)
 
 
