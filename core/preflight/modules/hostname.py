@@ -15,8 +15,8 @@ task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
 
 ## On Windows
 
-The name applies after a [reboot](reboot.md). The task cannot use a separate domain account to
-rename a PC in a domain.
+The name applies after a [reboot](reboot.md). To rename a PC in a domain, log in with an account
+that may do so, since the task takes no other credentials.
 """
 
 from __future__ import annotations

@@ -22,7 +22,8 @@ Bash features such as `pipefail`, use `cmd: bash` with `args: [-eo, pipefail, -c
 On many systems, `sh` is not Bash, and a `#!` line does not change the shell. For `[[ … ]]` or `&>`,
 write `cmd: bash` with `args: [-c, "…"]`.
 
-A failure before `&&` does not stop a script. So put `cd FOLDER` on a line of its own.
+If `cd` fails in `cd FOLDER && command`, the following lines still run, in the wrong folder. Put
+`cd FOLDER` on a line of its own, so that a failure stops the script.
 
 The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain text, use the filter
 `quote`, which adds the quotation marks for you. Or pass the value in `env`:
