@@ -64,6 +64,7 @@ from preflight.run.rollout.planning import (
     going_on_without,
     left_behind,
     rollout_warnings,
+    untested_handlers,
 )
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.state.digests import Digests, ensure_key, random_key
@@ -169,6 +170,7 @@ class Engine:
             )
         if self._rollout is not None:
             self._warnings += rollout_warnings(self._rollout)
+            self._warnings += untested_handlers(self._plans)
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
         elif self._rollout_of_apply is None:

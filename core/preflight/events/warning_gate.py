@@ -13,9 +13,9 @@ from preflight.warnings import NamedWarning, WarningPolicy
 from preflight.warnings.policy import error_text
 
 
-def warning_event(warning: NamedWarning | str, target: str = "", task: str = "") -> Diagnostic:
+def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Diagnostic:
     """Return the event that reports a warning."""
-    code = warning.name.value if isinstance(warning, NamedWarning) else ""
+    code = warning.name.value
     return Diagnostic(target=target, task=task, level="warning", code=code, summary=str(warning))
 
 

@@ -206,9 +206,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     run_builtin: RunBuiltin = _no_builtins
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
-    on_warning: Callable[[NamedWarning | str], None] | None = (
-        None  # if set, replaces their reporting
-    )
+    on_warning: Callable[[NamedWarning], None] | None = None  # if set, replaces their reporting
     batch_exec: BatchExec | None = None  # set while checks share a round trip
     batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
 
@@ -226,7 +224,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         output = self.item_output(index) if self.item_output else self.output
         return msgspec.structs.replace(self, item_index=index, output=output)
 
-    def warn(self, warning: NamedWarning | str) -> None:
+    def warn(self, warning: NamedWarning) -> None:
         """Report something that the operator should fix or know, unless they ignore it.
 
         Targets share a warning if its text is equal, so leave out PIDs and temporary names. This

@@ -62,8 +62,7 @@ def lint_playbook(
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
         yield from map(task.warning, _login_environment(task))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
-            for each in lint(task):
-                yield task.warning(Warn.FROM_SCRIPT.saying(each) if isinstance(each, str) else each)
+            yield from map(task.warning, lint(task))
 
 
 def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:

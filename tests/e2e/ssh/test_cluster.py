@@ -168,7 +168,7 @@ async def test_run_starts_without_a_process_that_exits_during_startup(
 
         monkeypatch.setattr(client.scheduler, "identity", list_then_kill)
         specs, (warning,) = await start_workers(client, dask.address, 1, setup)
-        assert warning.startswith(f"--cluster: the worker at {address} can't be used: ")
+        assert warning.text.startswith(f"--cluster: the worker at {address} can't be used: ")
         assert {spec.channel._address for spec in specs} & set(addresses) == {addresses[1]}
         for spec in specs:
             await spec.channel.close()

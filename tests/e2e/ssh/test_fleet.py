@@ -218,7 +218,7 @@ def test_facts_error_masks_a_password_that_the_target_repeats(servers, tmp_path)
     assert "open-sesame" not in error
 
 
-def test_insecure_policy_warns_once_per_run(servers: Servers, tmp_path: Path) -> None:
+def test_insecure_policy_warns_once_for_each_target(servers: Servers, tmp_path: Path) -> None:
     server = servers.get()
     targets = names(3)
     changed: dict[str, dict[str, object]] = {
@@ -230,6 +230,5 @@ def test_insecure_policy_warns_once_per_run(servers: Servers, tmp_path: Path) ->
     with RunningCommand(tmp_path, args, events=True) as command:
         assert command.finish() == 0
     diagnostics = [event for event in command.events if event["type"] == "diagnostic"]
-    assert [event["level"] for event in diagnostics if "insecure" in str(event["summary"])] == [
-        "warning"
-    ]
+    warned = [event["target"] for event in diagnostics if event.get("code") == "host_not_verified"]
+    assert sorted(warned) == sorted(targets)

@@ -129,7 +129,7 @@ class StateModule(ABC, Generic[P, S]):
 
     def warnings(
         self, _params: P, _state: S, _diff: Diff, _ctx: TaskContext, /
-    ) -> Sequence[NamedWarning | str]:
+    ) -> Sequence[NamedWarning]:
         """Return warnings about a change that its author may not have meant."""
         return ()
 

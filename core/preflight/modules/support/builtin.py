@@ -51,7 +51,7 @@ class Builtin(NamedTuple):
     """Its group in the manual's list of modules."""
     elevation: Elevation | None = None
     """The tasks that need administrator rights on Windows."""
-    lint: Callable[[TaskSpec], Iterable[NamedWarning | str]] | None = None
+    lint: Callable[[TaskSpec], Iterable[NamedWarning]] | None = None
     """Yields warnings about a task, whose params are unrendered and may be invalid."""
     effects: Callable[[Args], Effects] = undeclared
     """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""

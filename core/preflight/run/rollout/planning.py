@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import PlannedWave, RolloutPlan
+from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project, select
 from preflight.project.rollout import (
     REST,
@@ -101,6 +102,20 @@ def rollout_warnings(plan: RolloutPlan) -> list[NamedWarning]:
                 )
             )
     return warnings
+
+
+def untested_handlers(plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+    """Warn of the on_change tasks that tags leave out, although their causes run."""
+    handlers = {
+        task.key: task
+        for plan in plans
+        for task in plan.tasks
+        if task.key in plan.skipped_by_tag and not plan.skipped_by_tag.issuperset(task.on_change)
+    }
+    warning = Warn.ON_CHANGE_NOT_RUN.saying(
+        "the tags leave it out, so the soak may not test the change: apply without them"
+    )
+    return [task.warning(warning) for task in handlers.values()]
 
 
 def left_behind(passed: Collection[str]) -> NamedWarning:
