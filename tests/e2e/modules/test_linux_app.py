@@ -488,7 +488,7 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
 @pytest.mark.parametrize(
     ("inputs", "message"),
     [
-        ({"name": "../show", "build": ""}, "name takes only"),
+        ({"name": "../show"}, "name takes only"),
         ({"args": "--volume 5"}, "args is a list"),
         ({"environment": {"A;id": 1}}, "environment is a map"),
         ({"stop_timeout": 0}, "stop_timeout is a number"),
@@ -613,9 +613,10 @@ def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
             (exhibit.home / "starts").unlink()
 
 
-def test_program_may_open_and_close_windows_of_its_children(exhibit):
+@pytest.mark.parametrize("prefix", ["exec", ""])
+def test_program_may_open_and_close_windows_of_its_children(exhibit, prefix):
     film = f"{AS_GRAPHICAL} sleep 2; sleep 2; . ./app"
-    exhibit.build("1", start=f"#!/bin/sh\nexec timeout 600 sh -c '{film}'".encode())
+    exhibit.build("1", start=f"#!/bin/sh\n{prefix} timeout 600 sh -c '{film}'\nexit".encode())
     exhibit.deploy(state="stopped")
     exhibit.start_with(HEALTHY_S=0, WINDOW_S=0)
     exhibit.has_run("1")

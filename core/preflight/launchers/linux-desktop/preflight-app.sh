@@ -3,7 +3,7 @@
 #
 # The rule. An app is up while its command runs or, if that exited with 0, a program that it left
 # behind. Once it has shown a window, it needs a window. Otherwise it has ended, and is restarted.
-# While the command is a program and not a script, the windows of its children are its own business.
+# A program, unlike a script, answers for the windows of its children for as long as it runs.
 # A missing window or a failing probe is a fault. After 30 seconds of a fault, the app is restarted.
 #
 # The states, as "status" shows them:
@@ -297,12 +297,22 @@ find_window() {
   return 1
 }
 
+# Replace $window_pid with the topmost of the given processes above it that is no script.
+find_window_owner() {
+  ancestor=$window_pid
+  while read_process "$ancestor" && is_among "$parent" "$1"; do
+    ancestor=$parent
+    is_shell "$ancestor" || window_pid=$ancestor
+  done
+}
+
 # Set $window_lost to the time since which an app that has shown a window has had none.
 follow_window() {
   if [ -z "$code" ] && ! is_shell "$command_pid" && is_alive "$command_pid"; then
     find_window "$command_pid" || ! is_alive "$command_pid" || forget_window
-  else
-    find_window "$window_pid" || find_window "$(processes)"
+  elif [ -z "$window_pid" ] || ! is_alive "$window_pid"; then
+    members=$(processes)
+    if find_window "$members"; then find_window_owner "$members"; fi
   fi
   if [ -n "$window_pid" ]; then
     [ -n "$window_opened" ] || log "process $window_pid has a window"
