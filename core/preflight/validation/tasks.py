@@ -25,7 +25,13 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.source import pause_collector
 from preflight.project.parsing.text_file import MAX_FILE_BYTES
-from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source, users_folder
+from preflight.project.playbook.model import (
+    Playbook,
+    TaskSpec,
+    is_builtin_action,
+    resolve_source,
+    users_folder,
+)
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
 from preflight.system.paths import case_hint, expand_user
@@ -202,6 +208,8 @@ def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
 
 def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
+    if is_builtin_action(task.file.parent):  # it checks its inputs, and names them as the user does
+        return False
     return not (task.tolerates_failure or task.on_change) and _decided(task, renderer) is True
 
 
