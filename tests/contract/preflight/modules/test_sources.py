@@ -148,7 +148,7 @@ async def test_single_file_warns_if_it_cannot_become_executable(bench, script, o
     else:
         script.chmod(0o4640)
     assert not (await bench.check("file", **task)).needs_change
-    assert "run chmod +x" in str(bench.lines)
+    assert ("run chmod +x" in str(bench.lines)) == (obstacle != "other task")
 
 
 async def test_check_expects_access_to_a_folder_that_is_yet_to_be_prepared(bench, monkeypatch):

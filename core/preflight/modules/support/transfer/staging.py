@@ -238,7 +238,7 @@ class Staging:
         """Wait before the next attempt, or raise if it is time to give up."""
         if self._failing_since is None:
             self._failing_since = time.monotonic()
-            self._ctx.output("err", "the connection was lost: reconnecting to resume the transfer")
+            self._ctx.note("the connection was lost: reconnecting to resume the transfer")
         elapsed_s = time.monotonic() - self._failing_since
         if elapsed_s >= RECONNECT_S:
             message = f"the transfer to {self._dest} was interrupted, and resumes in the next run"
@@ -290,7 +290,7 @@ class Staging:
                     f"{part.source} changed while it was sent, or arrived damaged: "
                     "try again when it is completely written, or with --checksum"
                 )
-        self._ctx.output("err", "the data of an interrupted transfer was damaged: sending it again")
+        self._ctx.note("the data of an interrupted transfer was damaged: sending it again")
         return None
 
     async def _expect_space(self, staged: Tree, needed_bytes: int) -> None:
@@ -322,8 +322,7 @@ class Staging:
             return staged
         await self._folders.discard(staged.root, stale)
         if (size := sum(staged.entries[name].size for name in stale)) >= WORTHWHILE_BYTES:
-            self._ctx.output(
-                "out",
+            self._ctx.note(
                 f"removed {format_bytes(size)} of an unfinished upload to {self._dest}, "
                 "which this update does not need",
             )
