@@ -205,6 +205,7 @@ def test_probe_command_runs_beside_the_app_and_leaves_nothing_behind(app):
     probe = b"""
 import os, subprocess, sys
 subprocess.Popen([sys.executable, "-c", "import time; time.sleep(900)", "left-by-probe"])
+print(end=".", file=open("tries", "a"), flush=True)
 sys.exit(0 if os.path.exists(sys.argv[1]) else 4)
 """
     python = app.wine.python_exe
@@ -217,6 +218,18 @@ sys.exit(0 if os.path.exists(sys.argv[1]) else 4)
     (app.dest / "it works").unlink()
     app.wait_status(crashes=1, cause="its probe failed")
     assert "killed" not in app.log()
+
+    (app.dest / "it works").touch()
+    app.wait_status(phase="running")
+    (app.folder / "log/paused").touch()
+    (app.dest / "it works").unlink()
+    app.wait_status(phase="unhealthy")
+    tries = app.dest / "tries"
+    tries.write_text("")
+    wait_until(lambda: len(tries.read_text()) > 4, app.log, TIMEOUT_S)  # past the restart's time
+    assert app.log().count("closing it") == 1
+    (app.folder / "log/paused").unlink()
+    assert app.wait_status(phase="loading")["crashes"] == 1
 
 
 def test_url_answers_with_a_status_below_400(app):
@@ -268,13 +281,19 @@ def test_server_without_a_window_gets_to_save(app):
     assert (app.dest / "saved").exists()
 
 
-def test_splash_closed_helper_and_dialog_are_no_faults(app):
-    app.start_batch("start /b WINDOW tracker 150", "WINDOW splash 400", "WINDOW quiz 300 dialog")
-    app.wait_for("has a window", 2)
+def test_splash_killed_logo_closed_helper_and_dialog_are_no_faults(app):
+    """Wine's taskkill leaves the code 0, unlike that of Windows, so a ping takes its name."""
+    shutil.copy(app.wine.drive_c / "windows/system32/ping.exe", app.dest / "taskkill.exe")
+    helpers = "WINDOW tracker 150", "WINDOW logo 100", r"C:\Show\taskkill.exe -n 900 127.0.0.1"
+    steps = "WINDOW splash 400", "WINDOW quiz 300 dialog"
+    app.start_batch(*(f"start /b {helper}" for helper in helpers), *steps)
+    app.wait_for("has a window", 3)
+    app.end("logo", 1)
     app.end("splash", 0)
     app.wait_for("quiz has the focus")
     app.end("tracker", 0)
-    app.wait_for("ended with exit code 0", 2)
+    app.wait_for("python ended with exit code 0", 2)
+    app.wait_for("python ended with exit code 1")
     assert re.search(r"show  healthy  \d+ \w+ +0 ", app.control("status"))
     assert app.log().count("starting") == 1
 

@@ -827,7 +827,8 @@ function Update-Process([hashtable]$Run) {
         # A script need not pass on the exit code of its last program. Those of tools like robocopy mean little.
         if ($process -eq $Run.lastStep -and -not $process.IsSystemTool -and -not $Run.hasCommandEnded) { $Run.endedStep = $process }
         $Run.hasCommandEnded = $Run.hasCommandEnded -or $isCommand
-        $Run.lastCode = if ($isCommand) { Get-StepCode $Run } else { $process.ExitCode }
+        if ($isCommand) { $Run.lastCode = Get-StepCode $Run }
+        elseif (-not $Run.needsWindow) { $Run.lastCode = $process.ExitCode }  # such as a server behind a stub
     }
     $Run.programs = @($Run.processes.Values | Where-Object { -not $_.IsBystander })
     if (-not $Run.programs) { $Run.lastCode }
@@ -1150,12 +1151,8 @@ function Wait-Until([scriptblock]$Condition, [string]$Failure) {
 
 function Test-SignedIn {
     $account = (Read-Json 'settings.json').account -replace '^.*\\|@.*$'
-    foreach ($process in Get-Process -IncludeUserName -ErrorAction Ignore) {
-        if ($process.SessionId -ne 0 -and $account -and ($process.UserName -replace '^.*\\') -eq $account) {
-            return $true
-        }
-    }
-    $false
+    $inDesktop = Get-Process -IncludeUserName -ErrorAction Ignore | Where-Object { $_.SessionId -ne 0 }
+    $account -and $account -in @($inDesktop | ForEach-Object { $_.UserName -replace '^.*\\' })
 }
 
 function Test-LauncherMissing {
@@ -1167,9 +1164,8 @@ function Get-LauncherProblem {
     if ($failure = (Read-File 'log/failure').Trim()) { return "its launcher failed: $failure" }
     $task = "the scheduled task \Preflight\$Name"
     if (Get-Command -Name 'Get-ScheduledTaskInfo' -ErrorAction Ignore) {
-        if ($info = Get-ScheduledTaskInfo -TaskPath '\Preflight\' -TaskName $Name -ErrorAction SilentlyContinue) {
-            $task += ' (last result 0x{0:X})' -f $info.LastTaskResult
-        }
+        $info = Get-ScheduledTaskInfo -TaskPath '\Preflight\' -TaskName $Name -ErrorAction SilentlyContinue
+        if ($info.LastTaskResult) { $task += ' (last result 0x{0:X})' -f $info.LastTaskResult }  # conhost always leaves 0
     }
     "its account is signed in, but $task has started no launcher: check that the task is enabled, " +
         'and that no antivirus software or policy blocks conhost.exe or powershell.exe'
@@ -1241,9 +1237,7 @@ function Open-App([bool]$WithNewSettings) {
     Close-App 'held'  # an earlier hold may have expired
     $needsLauncher = (Test-OldLauncher) -and (Stop-OldLauncher)
     if ($WithNewSettings) {
-        foreach ($file in Get-NewSettingsFile) {
-            Write-File $file (Read-File "next/$file")
-        }
+        foreach ($file in Get-NewSettingsFile) { Write-File $file (Read-File "next/$file") }
     }
     [IO.File]::Delete("$App/held")
     if ($needsLauncher) { Start-Launcher }
@@ -1281,9 +1275,7 @@ function Get-Fingerprint([string]$SettingsFolder) {
     if ([IO.Directory]::Exists($settings.folder)) {
         $origin = [IO.Path]::GetFullPath($settings.folder)
         $program = Find-Program $settings
-        if ($program -and $program.StartsWith($origin)) {
-            $origin = (Get-FileHash -LiteralPath $program).Hash
-        }
+        if ($program -and $program.StartsWith($origin)) { $origin = (Get-FileHash -LiteralPath $program).Hash }
     }
     $variables = Read-File "$SettingsFolder/environment.json"
     @($settings.account, $settings.command, $variables, $origin) + $settings.args -join "`n"
@@ -1359,9 +1351,7 @@ function Remove-App {
 
 function Format-Path([string]$Path) {
     $text = [Environment]::ExpandEnvironmentVariables($Path) -replace '[\\/]+', '/' -replace '/\.(?=/)'
-    while ($text -match '/[^/]+/\.\.(?=/|$)') {
-        $text = $text.Replace($Matches[0], '')
-    }
+    while ($text -match '/[^/]+/\.\.(?=/|$)') { $text = $text.Replace($Matches[0], '') }
     $text.TrimEnd('/')
 }
 
@@ -1386,9 +1376,7 @@ function Start-Swap {
 
 function Complete-Swap([bool]$HasSucceeded) {
     try {
-        if ($HasSucceeded -or (Test-File 'held')) {
-            Open-App ($HasSucceeded -and (Test-Program) -and -not (Find-Twin))
-        }
+        if ($HasSucceeded -or (Test-File 'held')) { Open-App ($HasSucceeded -and (Test-Program) -and -not (Find-Twin)) }
     }
     finally {
         Invoke-ForApp @(Find-Dependent) { if (Test-File 'held') { Open-App $false } }
@@ -1516,9 +1504,7 @@ function Format-StatusTable([object[]]$Reports) {
         $width = ($rows | ForEach-Object { $_[$column].Length } | Measure-Object -Maximum).Maximum
         $format += "{$column,-$width}  "
     }
-    foreach ($row in $rows) {
-        "$format{4}" -f [object[]]$row
-    }
+    foreach ($row in $rows) { "$format{4}" -f [object[]]$row }
 }
 
 # The settings of another account's app cannot be seen.
@@ -1542,9 +1528,7 @@ function Set-Pause([bool]$Paused) {
     if ($Name) { throw "'preflight-app $Verb' acts on all apps: leave out the name" }
     # The settings of another account's app cannot be seen.
     $folders = [IO.Directory]::GetDirectories($PSScriptRoot) | Where-Object { [IO.File]::Exists("$_/settings.json") }
-    if (-not $folders) {
-        throw 'this account has no apps: run this as the account that has, or as an administrator'
-    }
+    if (-not $folders) { throw 'this account has no apps: run this as the account that has, or as an administrator' }
     foreach ($folder in $folders) {
         if ($Paused) { [IO.File]::WriteAllText("$folder/log/paused", '') }
         else { [IO.File]::Delete("$folder/log/paused") }
