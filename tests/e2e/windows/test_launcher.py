@@ -282,11 +282,20 @@ def test_server_without_a_window_gets_to_save(app):
 
 
 def test_splash_killed_logo_closed_helper_and_dialog_are_no_faults(app):
-    """Wine's taskkill leaves the code 0, unlike that of Windows, so a ping takes its name."""
-    shutil.copy(app.wine.drive_c / "windows/system32/ping.exe", app.dest / "taskkill.exe")
-    helpers = "WINDOW tracker 150", "WINDOW logo 100", r"C:\Show\taskkill.exe -n 900 127.0.0.1"
-    steps = "WINDOW splash 400", "WINDOW quiz 300 dialog"
-    app.start_batch(*(f"start /b {helper}" for helper in helpers), *steps)
+    """Wine's taskkill leaves the code 0, unlike that of Windows, so a Python takes its name."""
+    shutil.copy(app.wine.runtime / "python.exe", app.dest / "taskkill.exe")
+    write_tree(app.dest, {"killing.py": b"import time; print('killing'); time.sleep(900)"})
+    home = windows_path(app.wine.runtime)
+    app.start_batch(
+        f"set PATH=%PATH%;{home}",
+        f"set PYTHONHOME={home}",
+        r"start /b C:\Show\taskkill.exe killing.py",
+        "start /b WINDOW tracker 150",
+        "start /b WINDOW logo 100",
+        "WINDOW splash 400",
+        "WINDOW quiz 300 dialog",
+    )
+    app.wait_for("killing")
     app.wait_for("has a window", 3)
     app.end("logo", 1)
     app.end("splash", 0)
