@@ -170,9 +170,10 @@ public class AppJob {
     const int ProcessIdList = 3, ExtendedLimits = 9, FlagsOffset = 16, MaxProcesses = 4096;
     const int NoCrashDialog = 0x400, KillOnClose = 0x2000, FailCriticalErrors = 1;
     static readonly IntPtr job = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);
-    static readonly IntPtr probes = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);  // nested in the first
+    static IntPtr probes = CreateJobObjectW(IntPtr.Zero, IntPtr.Zero);  // nested in the first, and new for each try
 
     [DllImport("kernel32.dll")] static extern int SetErrorMode(int mode);
+    [DllImport("kernel32.dll")] static extern bool CloseHandle(IntPtr handle);
     [DllImport("kernel32.dll")] static extern IntPtr CreateJobObjectW(IntPtr security, IntPtr name);
     [DllImport("kernel32.dll")] static extern bool TerminateJobObject(IntPtr job, int code);
     [DllImport("kernel32.dll")] static extern bool IsProcessInJob(IntPtr process, IntPtr job, out bool result);
@@ -200,7 +201,11 @@ public class AppJob {
             yield return BitConverter.ToInt32(list, 8 + i * IntPtr.Size);
     }
 
-    public static void AddProbe(IntPtr process) { AssignProcessToJobObject(probes, process); }
+    public static void AddProbe(IntPtr process) {
+        CloseHandle(Interlocked.Exchange(ref probes, CreateJobObjectW(IntPtr.Zero, IntPtr.Zero)));
+        AssignProcessToJobObject(probes, process);
+    }
+
     public static void KillProbes() { TerminateJobObject(probes, 1); }
     public static bool IsProbe(IntPtr process) {
         bool result;
