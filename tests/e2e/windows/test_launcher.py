@@ -166,14 +166,18 @@ def test_script_does_not_hide_the_failure_of_its_last_program(app):
     app.wait_status(cause="exit code 1")
 
 
-def test_program_that_is_the_command_answers_for_the_windows_that_it_opens(app):
+@pytest.mark.parametrize("is_command", [True, False])
+def test_program_answers_for_the_windows_that_it_opens(app, is_command):
     menu = b"""
 import subprocess, sys, time
 print("film:", subprocess.call([sys.executable, "window.py", "film", "200"]))
 time.sleep(900)
 """
     write_tree(app.dest, {"menu.py": menu})
-    app.start(app.wine.python_exe, "menu.py")
+    if is_command:
+        app.start(app.wine.python_exe, "menu.py")
+    else:
+        app.start_batch(f"{app.wine.python_exe} menu.py")
     app.wait_for("film has the focus")
     app.end("film", 3)
     app.wait_for("film: 3")

@@ -13,8 +13,8 @@
 #      of a program that had a window.
 #   2. A fault that lasts is a crash too: 30 s without a window after it has shown one, 30 s of a failing
 #      probe, or 60 s of a window that does not answer. In the first five minutes, a slow start is no fault.
-#   3. While the command is a running program and no script, the other programs that it starts are its
-#      own business: their exit codes do not count, and it need not replace their windows.
+#   3. A program, unlike a script, answers for the programs that it starts: their exit codes do not count.
+#      While it runs, it need not replace their windows, or a splash screen of its own.
 #   4. Crashes from before the machine's last change do not count. One in the minute after the sign-in
 #      is not enough to be unhealthy.
 #
@@ -262,7 +262,7 @@ public class AppProcess {
     public readonly long Created;
     public readonly string Name;
     public readonly bool IsSystemTool;
-    public bool IsBystander, HadWindow;
+    public bool IsBystander, HadWindow, HadLastingWindow;
     public int ExitCode;
 
     [DllImport("kernel32.dll")] static extern IntPtr OpenProcess(int access, bool inherit, int id);
@@ -798,9 +798,15 @@ function Test-Script([object]$Process) {
     $Process.Name -in $Shells
 }
 
-# Rule 3: return whether the launcher answers for this process, and not the command.
-function Test-Supervised([hashtable]$Run, [object]$Process) {
-    $Process -eq $Run.command -or (Test-Script $Run.command) -or $Run.hasCommandEnded
+# Rule 3: return the topmost running program above this process, or else the process itself.
+function Find-Responsible([hashtable]$Run, [object]$Process) {
+    if (-not (Test-Script $Run.command) -and -not $Run.hasCommandEnded) { return $Run.command }
+    $responsible = $Process
+    while (($parent = $Run.processes[$Process.ParentId]) -and $parent.Created -lt $Process.Created) {  # IDs are reused
+        if (-not (Test-Script $parent)) { $responsible = $parent }
+        $Process = $parent
+    }
+    $responsible
 }
 
 # A script may kill a program on purpose, such as its splash screen. taskkill leaves the code 1, and Stop-Process -1.
@@ -823,7 +829,7 @@ function Update-Process([hashtable]$Run) {
     foreach ($process in $ended) {
         $Run.processes.Remove($process.Id)
         $process.Close()
-        if ($process.IsBystander -or -not (Test-Supervised $Run $process)) { continue }
+        if ($process.IsBystander -or (Find-Responsible $Run $process) -ne $process) { continue }
         $isCommand = $process -eq $Run.command
         if ($isCommand -or $process.HadWindow) { Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)" }
         if ($process.ExitCode -and ($isCommand -or ($process.HadWindow -and -not (Test-KilledByScript $Run $process)))) {
@@ -886,10 +892,13 @@ function Update-Window([hashtable]$Run) {
         $record.isHung = $now - $record.asked -gt 2
         # Windows hides a hung window behind a "ghost" of another process, so that one is still open.
         if ($record.window -notin $visible -and -not $record.isHung) { $Run.windows.Remove($record.window.Handle) }
-        elseif (Test-Supervised $Run $record.owner) {
+        else {
+            $isLasting = $now - $record.opened -ge $SplashSeconds
+            $record.owner.HadLastingWindow = $record.owner.HadLastingWindow -or $isLasting
+            (Find-Responsible $Run $record.owner).HadWindow = $true
             $Run.hasLeftWindow = $Run.hasCommandEnded  # otherwise the command's exit with 0 is the app's
             $Run.needsWindow = $true
-            $Run.isPastSplash = $Run.isPastSplash -or $now - $record.opened -ge $SplashSeconds
+            $Run.isPastSplash = $Run.isPastSplash -or $isLasting
         }
     }
 }
@@ -927,18 +936,18 @@ function Find-Fault([hashtable]$Run) {
     $faults, $windows = @{}, @($Run.windows.Values)
     $isScriptDone = $Run.hasCommandEnded -or $Run.command.Name -eq 'cmd'  # a batch file that runs nothing is at a "pause"
     $stepCode = Get-StepCode $Run
+    $needNoWindow = $Run.programs | Where-Object { $_.HadWindow -and -not $_.HadLastingWindow -and -not (Test-Script $_) }  # rule 3
     if (-not $windows -and $isScriptDone -and ($stepCode -or -not ($Run.programs | Where-Object { $_.Name -ne 'cmd' }))) {
         $faults.script = @{ text = 'has only its script or helpers left'; seconds = $WindowSeconds; end = @{ code = $stepCode } }
     }
-    elseif (-not $windows -and $Run.needsWindow) {
+    elseif (-not $windows -and $Run.needsWindow -and -not $needNoWindow) {
         $end = if ($Run.hasCommandEnded -and -not $Run.hasLeftWindow) { @{ code = 0 } } else { @{ cause = 'its window closed' } }
         $faults.window = @{ text = 'has no window'; seconds = $WindowSeconds; end = $end }
         $faults.window.waits = $faults.window.isLoading = -not $Run.isPastSplash
     }
-    # A window that has never answered, beside one that does, may just show a picture. A PyInstaller build runs as its own child.
+    # A window that has never answered, beside one that does, may just show a picture.
     $hasAnswer = [bool]($windows | Where-Object { -not $_.isHung })
-    $hung = @($windows | Where-Object { $_.isHung -and ($_.firstAnswer -or -not $hasAnswer) } |
-        Where-Object { (Test-Supervised $Run $_.owner) -or $_.owner.Name -eq $Run.command.Name })
+    $hung = @($windows | Where-Object { $_.isHung -and ($_.firstAnswer -or -not $hasAnswer) })
     if ($hung) {
         $faults.hang = @{ text = 'has a window that does not answer'; seconds = $HangSeconds; end = @{ cause = 'its window hung' } }
         $faults.hang.waits = $true
