@@ -120,7 +120,8 @@ def screen():
 @pytest.fixture(scope="module")
 def windows(screen, tmp_path_factory):
     with wine_prefix(tmp_path_factory.mktemp("scenarios") / "prefix", DISPLAY=DISPLAY) as wine:
-        app = WineExhibit(wine, {}, Healthy=1, Splash=0, Window=12, ProbeFail=3, Probe=1, Try=2)
+        faults = {"Splash": 0, "Window": 12, "ProbeFail": 3, "Hang": 6, "SlowStart": 25}
+        app = WineExhibit(wine, {}, Healthy=1, Probe=1, Try=2, **faults)
         write_tree(app.dest, {"program.py": PROGRAM})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
@@ -183,6 +184,14 @@ def test_probe_restarts_a_program_that_hangs(machine, port):
     machine.tell("show.freeze")
     machine.wait_for("show started", 2)
     assert "its probe failed" in machine.control("health", "show")
+
+
+def test_windows_restarts_a_window_that_hangs_without_a_probe(windows):
+    windows.start(["show", "--window"], stop_timeout=1)
+    windows.wait_for_log("has a window")
+    windows.tell("show.freeze")
+    windows.wait_for("show started", 2)
+    assert windows.status()["last_crash_cause"] == "its window hung"
 
 
 @pytest.mark.parametrize(("stop_timeout", "is_killed"), [(60, False), (1, True)])
