@@ -138,7 +138,7 @@ class Warn(StrEnum):
     TASK_NEEDS_SIGN_IN = auto()
     UNEXPANDED_VARIABLE = auto()
 
-    # Apps and the desktop on Linux
+    # Apps and the desktop
     APP_BACKGROUND_SERVER = auto()
     APP_CANNOT_WRITE = auto()
     APP_COMMAND_MISSING = auto()
@@ -156,8 +156,6 @@ class Warn(StrEnum):
     BROWSER_PAGE_MISSING = auto()
     DESKTOP_MISSING = auto()
     POINTER_STAYS_VISIBLE = auto()
-
-    # Apps and the desktop on Windows
 
     # Plugins
     FROM_PLUGIN = auto()
