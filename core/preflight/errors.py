@@ -128,10 +128,12 @@ def sort_problems(problems: Iterable[ProblemT]) -> list[ProblemT]:
 class ConfigError(Exception):
     """The command line, playbook or configuration is invalid; no target was contacted.
 
-    ``problems`` lists all errors, in file order.
+    ``problems`` lists all errors, in file order. ``warnings`` were found with them, and may explain
+    them.
     """
 
-    def __init__(self, problems: Sequence[Problem] | str) -> None:
+    def __init__(self, problems: Sequence[Problem] | str, warnings: Sequence[Problem] = ()) -> None:
+        self.warnings = list(warnings)
         all_problems = [Problem(problems)] if isinstance(problems, str) else problems
         # Remove duplicates, which come from files used twice and from YAML aliases.
         first: dict[object, Problem] = {}

@@ -47,7 +47,7 @@ def dispatch(argv: list[str], prog: str) -> int:
         _ensure_home_and_user()
         return args.handler(args) if args.handler else _without_command(args, prog)
     except ConfigError as exc:
-        _report(exc.problems, args)
+        _report(exc.problems, args, exc.warnings)
         return EXIT_USAGE
     except PreflightError as exc:
         _report([Problem(exc.message)], args)
@@ -97,9 +97,9 @@ def _without_command(args: Namespace, prog: str) -> int:
     return in_console.home(args)
 
 
-def _report(problems: Sequence[Problem], args: Namespace) -> None:
+def _report(problems: Sequence[Problem], args: Namespace, warnings: Sequence[Problem] = ()) -> None:
     from preflight_tui.command.shared.error_output import report_problems
 
     # Only the frames: a parser's exception may quote a line that contains a password.
     _log.debug("raised at:\n%s", "".join(traceback.format_tb(sys.exc_info()[2])).rstrip())
-    report_problems(problems, getattr(args, "output", None))
+    report_problems(problems, getattr(args, "output", None), warnings)

@@ -36,12 +36,14 @@ vars:
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
   constant_condition: error
+  folder_emptied: error
   inline_template_tag: error
   lost_backslashes: error
   never_tag: error
   secret_as_text: error
 
 inventory:
+  vars_dir: .  # read group_vars/ and host_vars/, if you add them
   groups:
     kiosks: {{}}
   hosts:

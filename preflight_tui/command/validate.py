@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from argparse import ArgumentParser, Namespace
 from pathlib import Path
+from typing import TypeAlias
 
 from preflight.engine.queries import read_action
 from preflight.engine.validation import all_errors, all_warnings
@@ -23,6 +24,9 @@ from preflight_tui.command.shared.preparation import playbook_request, prepare_r
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.views.wording import pluralize
 
+_Result: TypeAlias = tuple[dict[str, object], list[NamedWarning]]
+"""The summary of a valid file, and its warnings."""
+
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
@@ -35,23 +39,28 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Validate each file. Raises :class:`ConfigError` with the errors of all of them."""
     problems: list[Problem] = []
+    unprinted: list[Problem] = []  # warnings
     summaries: list[dict[str, object]] = []
     # A glob such as *.yml also matches preflight.yml, which is validated with every playbook.
     playbooks = [path for path in args.playbook if path.name != CONFIG_NAME] or args.playbook
     for playbook in playbooks:
         file_args = Namespace(**{**vars(args), "playbook": playbook})
         try:
-            summaries.append(_validate_file(file_args))
+            summary, warnings = _validate_file(file_args)
         except ConfigError as exc:
             problems += exc.problems
+            unprinted += exc.warnings
+        else:
+            summaries.append(summary)
+            unprinted += warnings if args.output == "json" else []
     if problems:
-        raise ConfigError(problems)
+        raise ConfigError(problems, list(dict.fromkeys(unprinted)))
     if args.output == "json":
         print_json(summaries if len(summaries) > 1 else summaries[0])
     return 0
 
 
-def _validate_file(args: Namespace) -> dict[str, object]:
+def _validate_file(args: Namespace) -> _Result:
     """Validate a playbook, an action or ``preflight.yml``, and return its summary."""
     file: Path = args.playbook
     if file.name == CONFIG_NAME and file.is_file():
@@ -61,28 +70,29 @@ def _validate_file(args: Namespace) -> dict[str, object]:
     return _validate_action(args, action, project) if action else _validate_playbook(args)
 
 
-def _validate_action(args: Namespace, name: str, project: Path) -> dict[str, object]:
+def _validate_action(args: Namespace, name: str, project: Path) -> _Result:
     """Validate an action's structure. Its inputs are validated where it is used."""
     action = read_action(name, project)
     if args.output != "json":
         print_line(f"{args.playbook}: ok; tasks {len(action.tasks)}")
-    return {"action": name, "tasks": len(action.tasks), "description": action.description}
+    return {"action": name, "tasks": len(action.tasks), "description": action.description}, []
 
 
-def _validate_project(args: Namespace) -> dict[str, object]:
+def _validate_project(args: Namespace) -> _Result:
     """Validate ``preflight.yml`` on its own."""
     project = find_project(args.playbook)
-    if project.watch_problems:
-        raise ConfigError(project.watch_problems)
     policy = project.warning_policy.ignoring(args.ignore_warning)
+    if project.watch_problems:
+        others = [each for each in project.warnings if each.name != Warn.INVALID_WATCH_SETTING]
+        raise policy.refusal(project.watch_problems, others)
     warnings = policy.sift(project.warnings)
     _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
-    return {"project": project.project, "targets": len(project.hosts)}
+    return {"project": project.project, "targets": len(project.hosts)}, warnings
 
 
-def _validate_playbook(args: Namespace) -> dict[str, object]:
+def _validate_playbook(args: Namespace) -> _Result:
     """Validate a playbook and print its warnings."""
-    prepared = prepare_request(playbook_request(args), args, all_errors)
+    prepared = prepare_request(playbook_request(args), args, all_errors, find_warnings=all_warnings)
     playbook, targets = prepared.playbook, len(prepared.plans)
     warnings = sort_problems(all_warnings(prepared))
     result = f"ok; targets {targets}, tasks {len(playbook.main_tasks)}"
@@ -103,7 +113,7 @@ def _validate_playbook(args: Namespace) -> dict[str, object]:
         "description": playbook.description,
         "remarks": [str(warning) for warning in warnings],
         "warnings": [problem_json(warning) for warning in warnings],
-    }
+    }, warnings
 
 
 def _report(result: str, warnings: list[NamedWarning], args: Namespace) -> None:

@@ -20,8 +20,9 @@ Each job is marked with the comment `# preflight: NAME`. If the crontab already 
 or a job of that name from Ansible, the task takes it over instead of adding a second one. It also
 restores a job that someone has commented out.
 
-`job` runs in `sh`, with a short `PATH`. That is often not Bash, so write `>FILE 2>&1` and not
-`&>FILE`. The task escapes `%`, which cron treats specially.
+`job` runs with a short `PATH`, so write full paths such as `/usr/local/bin/fetch-films`. Its shell
+is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`.
+The task escapes `%`, which cron treats specially.
 
 If `schedule` has both a day of the month and a weekday, cron runs the job when *either* matches.
 So `0 3 1 * mon` means the first of the month, and every Monday.
@@ -61,7 +62,6 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.effects import claims_on, configured_by
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
 from preflight.modules.support.script_output import NEED, assign, expect, fields
-from preflight.modules.support.shell_syntax import bare_programs
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
@@ -77,7 +77,6 @@ _TIME_FIELDS = (
     ("day of the week", range(8), _WEEKDAYS),
 )
 _TIME_RANGE = re.compile(r"(?:\*|(\w{1,3})-(\w{1,3}))(?:/([0-9]{1,2}))?|(\w{1,3})", re.ASCII)
-_MAY_SET_PATH = re.compile(r"\bPATH=|(^|[;&])\s*(\.|source)\s")
 _JOB_LINE = re.compile(r"#?\s*(@\w+|[\d*]\S*(\s+\S+){4})\s")
 
 _CRONTAB = """
@@ -87,14 +86,6 @@ need crontab id
 _INSPECT = """
 echo "account=${user:-$(id -un)}"
 [ -z "$user" ] || id -u "$user" >/dev/null 2>&1 || echo unknown_account=true
-# Debian's cron searches only /usr/bin and /bin, unless PAM gives it a PATH, as on Ubuntu.
-if [ -e /etc/debian_version ] && ! grep -qs '^PATH=' /etc/environment; then
-  for file in /usr/local/sbin/* /usr/local/bin/* /usr/sbin/* /sbin/*; do
-    case " $programs " in *" ${file##*/} "*)
-      (PATH=/usr/bin:/bin; command -v "${file##*/}" >/dev/null) || { echo "off_path=$file"; break; }
-    esac
-  done
-fi
 """
 # Any failure but a missing crontab must stop the task, or it would overwrite the entries.
 _READ_CRONTAB = """
@@ -183,7 +174,6 @@ class Crontab(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     account: str
     unknown_account: bool = False
-    off_path: str = ""  # a program of the job that cron's default PATH lacks
 
 
 def bind_cron(args: Args) -> CronParams:
@@ -308,17 +298,6 @@ def _shown(lines: list[str]) -> str | None:
     return text.encode(errors="surrogateescape").decode(errors="replace") or None
 
 
-def _sets_path(params: CronParams, crontab: Crontab, ctx: TaskContext) -> bool:
-    """Return whether the job's crontab sets ``PATH``, or a task will make it."""
-    if re.search(r"(?m)^\s*PATH\s*=", crontab.text):
-        return True
-    return any(
-        claim.subject[:2] == ("cron variable", "PATH") and claim.subject[-1] == params.file
-        for effects in ctx.planned_effects()
-        for claim in effects.claims or ()
-    )
-
-
 class CronModule(StateModule[CronParams, Crontab]):
     def bind(self, args: Args) -> CronParams:
         return bind_cron(args)
@@ -330,8 +309,7 @@ class CronModule(StateModule[CronParams, Crontab]):
         return [path_resource(params.path) if params.file else ("crontab", crontab.account)]
 
     async def inspect(self, params: CronParams, ctx: TaskContext) -> Crontab:
-        programs = " ".join(bare_programs(ctx.mask(params.job or "")))
-        variables = assign(user=params.user, path=params.path, programs=programs)
+        variables = assign(user=params.user, path=params.path)
         script = NEED + variables + _CRONTAB + _INSPECT
         result = await ctx.exec(script + (_READ_FILE if params.file else _READ_CRONTAB), short=True)
         problem = f"cannot edit {params.path or 'the crontab'}"
@@ -344,23 +322,7 @@ class CronModule(StateModule[CronParams, Crontab]):
             text=text,
             account=values["account"],
             unknown_account="unknown_account" in values,
-            off_path=values.get("off_path", ""),
         )
-
-    def warnings(
-        self, params: CronParams, crontab: Crontab, _diff: Diff, ctx: TaskContext
-    ) -> list[NamedWarning]:
-        """Warn about a job that works in a terminal, but not with cron's PATH."""
-        if params.ensure == "absent" or not (params.job and crontab.off_path):
-            return []
-        if _MAY_SET_PATH.search(params.job) or _sets_path(params, crontab, ctx):
-            return []
-        name = crontab.off_path.rpartition("/")[2]
-        return [
-            Warn.NOT_IN_CRON_PATH.saying(
-                f"job: {name} is not in cron's PATH: write {crontab.off_path}"
-            )
-        ]
 
     def diff(self, params: CronParams, crontab: Crontab) -> Diff:
         is_present = params.ensure == "present"

@@ -133,7 +133,6 @@ from preflight.warnings import NamedWarning, Warn
 EMPTY = content_of(b"")
 _REFUSED_CHMOD = re.compile(r"\bchmod\b.*: .*(permitted|denied|supported|implemented)")
 _SOURCES = ("src", "remote_src", "content", "content_template")
-_BLOCK_TAG = re.compile(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b")
 
 
 class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -338,15 +337,6 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return [
                 Warn.PRIVATE_SOURCE.saying(
                     f'{problem}: set mode: "0600", or "0644" if that is intended'
-                )
-            ]
-        sets_only_permissions = file.content is None and (file.permissions or file.params.access)
-        # An earlier task of a dry run may create the file.
-        if sets_only_permissions and not (file.params.create_only or ctx.unapplied):
-            fix = "check the path, or set create_only: true if that is intended"
-            return [
-                Warn.MISSING_FILE_CREATED.saying(
-                    f"{file.path} does not exist, so an empty file is created: {fix}"
                 )
             ]
         return []
@@ -579,17 +569,7 @@ def _diff_absent(path: str, state: PathState) -> Diff:
 
 
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
-    params, content = task.params, str(task.params.get("content"))
-    yield from lint_wildcard(params, "dest")
-    if str(params.get("src")).endswith(".j2") and not str(params.get("dest")).endswith(".j2"):
-        yield Warn.TEMPLATE_COPIED.saying(
-            "src is copied as it is: write content_template to render a template"
-        )
-    if tag := _BLOCK_TAG.search(content):
-        fix = "move the text to a file, and name that in content_template"
-        yield Warn.INLINE_TEMPLATE_TAG.saying(
-            f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
-        )
+    return lint_wildcard(task.params, "dest")
 
 
 def _trial(machine: Machine) -> Trial:

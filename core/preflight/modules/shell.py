@@ -136,7 +136,7 @@ _INTERPRETER = re.compile(
 _WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
 _SHELL_REFUSALS = ("not found", "Permission denied", "No such file or directory")
-_VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?(?=/|$)")
+_VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?/")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
 

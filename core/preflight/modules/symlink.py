@@ -6,7 +6,7 @@
 ```
 
 On POSIX, the link is switched atomically. If the destination does not exist, the link is still
-created, with a warning. Set `force` if that is intended.
+created.
 
 ## On Windows
 
@@ -57,12 +57,11 @@ from preflight.modules.support.script_output import assign, padded
 from preflight.modules.support.transfer.links import REPLACE_LINK
 from preflight.modules.support.trial import Machine, Trial
 from preflight.project.playbook.model import TaskSpec
-from preflight.scripting.posix import IS_MISSING
-from preflight.warnings import NamedWarning, Warn
+from preflight.warnings import NamedWarning
 
 _INSPECT = r"""
 if [ -L "$link" ]; then
-  if [ -e "$link" ] || ! is_missing "$link"; then echo link; else echo dangling; fi
+  echo link
   for flags in -ldn -ld; do
     ls $flags "$link" | { read -r _ _ user group _; printf '%s\n' "$user" "$group"; }
   done
@@ -117,7 +116,6 @@ class LinkState(msgspec.Struct, frozen=True):
 
     link: PathState
     to: str
-    is_dangling: bool
 
 
 def diff_link(params: SymlinkParams, kind: str, to: str) -> list[Change]:
@@ -153,7 +151,7 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
 
     def inspect_script(self, params: SymlinkParams, ctx: TaskContext) -> str:
         variables = f"link={quote_path(params.path)} to={quote_path(params.destination)}"
-        guard = f"{variables}{IS_MISSING}{_INSPECT}\n{params.permissions.guard_script(ctx)}"
+        guard = f"{variables}{_INSPECT}\n{params.permissions.guard_script(ctx)}"
         return path_script(_sibling(params), ctx, stat=False, guard=guard)
 
     def parse(self, params: SymlinkParams, result: ExecResult) -> LinkState:
@@ -162,12 +160,10 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
         folder = parse_path(path, msgspec.structs.replace(result, stdout=rest))
         values = head.decode(errors="replace").removesuffix("\n").split("\n", 5)
         kind, uid, gid, owner, group, to = padded(values, 6)
-        is_dangling = kind == "dangling"
-        kind = "link" if is_dangling else kind
         link = msgspec.structs.replace(
             folder, kind=kind, uid=uid, gid=gid, owner=owner, group=group
         )
-        return LinkState(link, to, is_dangling)
+        return LinkState(link, to)
 
     def diff(self, params: SymlinkParams, state: LinkState) -> Diff:
         changes = diff_link(params, state.link.kind, state.to)
@@ -194,13 +190,6 @@ mkdir -p "${{link%/*}}/" && replace_link {quote(params.to or "")} {path}"""
                 script += f" || exit\n{permissions.hand_over_script(state.link, name)}"
         error = f"cannot change {params.path}"
         after = await self.run_change(script, params, ctx, error=error, short=True)
-        if after and after.is_dangling and not params.force:
-            fix = "check 'to', which starts in the link's folder, or set force: true"
-            ctx.warn(
-                Warn.DANGLING_LINK.saying(
-                    f"{params.path} points to {params.to}, which does not exist: {fix}"
-                )
-            )
         return Applied(state=after, message=message)
 
 

@@ -24,8 +24,9 @@ from preflight.warnings import NamedWarning, Warn
 
 _SECRET_WORD = "secret"
 _DRIVE = re.compile(r"[A-Za-z]:|\\\\")
+_PRIVATE_MODE = re.compile(r"[0-7]{3}0")
 _WORLD_READABLE = (
-    "the file will contain a secret and be readable by every account: "
+    "the task writes a secret, and a new file's default mode lets every account read it: "
     "set mode: '0600', or another explicit mode"
 )
 _LINE_HINT = ", in an earlier file task with create_only: true"
@@ -94,7 +95,13 @@ def world_readable_warnings(
         return []
     hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
     with_mode = {str(task.params.get("dest")) for task in playbook.tasks if task.params.get("mode")}
-    remaining = [task for task in playbook.tasks if _has_default_mode(task, with_mode)]
+    private = tuple(_private_folders(playbook))
+    remaining = [
+        task
+        for task in playbook.tasks
+        if _has_default_mode(task, with_mode)
+        and not str(task.params.get("dest") or task.params.get("path")).startswith(private)
+    ]
     exposed: list[TaskSpec] = []
     texts, joiner = TaskTexts(playbook), TextJoiner()
     for plan in plans:
@@ -113,6 +120,18 @@ def world_readable_warnings(
         )
         for task in exposed
     ]
+
+
+def _private_folders(playbook: Playbook) -> Iterator[str]:
+    """Yield the folders that the playbook always closes to other accounts, each with a slash.
+
+    In a loop or an action, the same template may name another folder than it does elsewhere.
+    """
+    for task in playbook.tasks:
+        is_plain = task.when is None and task.for_each is None and task.action is None
+        is_private = _PRIVATE_MODE.fullmatch(str(task.params.get("mode")))
+        if task.module == "directory" and is_plain and is_private:
+            yield str(task.params.get("path")).rstrip("/") + "/"
 
 
 def _has_default_mode(task: TaskSpec, with_mode: Collection[str]) -> bool:

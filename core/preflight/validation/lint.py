@@ -25,6 +25,7 @@ _LOST_BACKSLASH = re.compile(
 )
 _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s)")
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
+_BLOCK_TAG = re.compile(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b.*?%\}", re.DOTALL)
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
 _CURLY_QUOTED = re.compile("[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]")
 _FACT_VALUES = {
@@ -49,6 +50,8 @@ def lint_playbook(
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
         yield from map(step.warning, dict.fromkeys(_condition_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
+        module = step.module if isinstance(step, TaskSpec) else ""
+        yield from map(step.warning, inline_tags(_argument_texts(step), module))
         if secrets:
             yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
     if secrets:
@@ -63,6 +66,18 @@ def lint_playbook(
         yield from map(task.warning, _login_environment(task))
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
             yield from map(task.warning, lint(task))
+
+
+def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:
+    """Warn about the first block tag in the params of a task. One within ``{{ }}`` is quoted."""
+    tags = (_BLOCK_TAG.search(_TEMPLATE.sub("", text)) for text in texts if "{%" in text)
+    if tag := next(filter(None, tags), None):
+        fix = "write an expression, such as {{ 'a' if condition else 'b' }}"
+        if module == "file":
+            fix = "move the text to a file, and name that in content_template"
+        yield Warn.INLINE_TEMPLATE_TAG.saying(
+            f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
+        )
 
 
 def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:

@@ -50,13 +50,14 @@ def undefined_vars(
     plans: Sequence[TargetPlan],
     *,
     on_all: bool = False,
+    each_use: bool = False,
     files: Mapping[str, TemplateFile] = {},
 ) -> list[Problem]:
     """Report variables that a task certainly needs and a target does not define.
 
     Conditional uses and tasks excluded by tags are ignored, as is a playbook with an unreadable
     import. With ``on_all``, report only variables that no target defines. ``files`` maps task keys
-    to their template files.
+    to their template files. A name is reported where it is first used, unless ``each_use`` is set.
     """
     if playbook.is_partial:
         return []
@@ -74,7 +75,7 @@ def undefined_vars(
             for name in _undefined(defined, needed[key][1]):
                 missing.setdefault((key, name), []).append(plan.host.name)
     target_count = len(plans)
-    problems: list[Problem] = []
+    uses: dict[str, list[Problem]] = {}
     for (key, name), hosts in missing.items():
         if on_all and len(hosts) < target_count:
             continue
@@ -91,15 +92,17 @@ def undefined_vars(
         message = f"vars.{name} is not defined{where}{hint}"
         file = files.get(key)
         if file is not None and tuple(name.split(".")) in file.needs:
-            problems.append(file.problem(message, file.line_of(name)))
+            problem = file.problem(message, file.line_of(name))
         else:
-            problems.append(step.problem(message))
+            problem = step.problem(message)
+        uses.setdefault(message, []).append(problem)
+    problems = [each for group in uses.values() for each in (group if each_use else group[:1])]
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
 
 
 def undefined_on_some(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
     """Warn before an apply about the variables for whose lack some targets will fail."""
-    problems = undefined_vars(playbook, plans, files=template_files(playbook))
+    problems = undefined_vars(playbook, plans, files=template_files(playbook), each_use=True)
     return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
 
 
@@ -339,11 +342,12 @@ def overridden_import_vars(
 
 
 def hidden_vars(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
+    playbook: Playbook, plans: Sequence[TargetPlan], overrides: Sequence[str]
 ) -> Iterator[NamedWarning]:
     """Warn where an input's default wins over a variable of the same name and another value.
 
-    A variable of the playbook itself counts only if nothing else uses it.
+    Only ``-e`` counts, and a variable of the playbook that nothing else uses. One of the project or
+    the inventory may be meant for other tasks.
     """
     from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
     for action in actions_of(playbook.tasks):
@@ -352,14 +356,11 @@ def hidden_vars(
         for name, default in action.inputs.defaults.items():
             if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
                 continue
-            hosts = [plan.host for plan in plans if _hides(action, name, plan)]
-            if not hosts:
+            if not any(_hides(action, name, plan) for plan in plans):
                 continue
             if name in from_flags:
                 hidden = f"-e {name}"
-            elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):
-                hidden = f"the variable {name!r} of {owner.name}"
-            elif _is_unused(name, playbook):
+            elif name in playbook.vars and _is_unused(name, playbook):
                 hidden = f"the playbook's variable {name!r}"
             else:
                 continue

@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, Problem
 from preflight.warnings.names import NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "error"]
@@ -37,12 +37,22 @@ class WarningPolicy(msgspec.Struct, frozen=True):
                 alike.setdefault(key, []).append(warning)
         return [_merged(group) for group in alike.values()]
 
-    def sift(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
+    def sift(self, warnings: Sequence[NamedWarning]) -> list[NamedWarning]:
         """Like :meth:`visible`, but raise :class:`ConfigError` with those that are errors."""
-        visible = self.visible(warnings)
-        if errors := [warning for warning in visible if self.is_error(warning.name)]:
-            raise ConfigError([each.with_text(error_text(each.text, each.name)) for each in errors])
-        return visible
+        refusal = self.refusal([], warnings)
+        if refusal.problems:
+            raise refusal
+        return self.visible(warnings)
+
+    def refusal(self, problems: Iterable[Problem], warnings: Iterable[NamedWarning]) -> ConfigError:
+        """Return the error for ``problems`` and the warnings that are errors, with the others."""
+        errors, others = list(problems), list[NamedWarning]()
+        for warning in self.visible(warnings):
+            if self.is_error(warning.name):
+                errors.append(warning.with_text(error_text(warning.text, warning.name)))
+            else:
+                others.append(warning)
+        return ConfigError(errors, others)
 
 
 def _merged(group: Sequence[NamedWarning]) -> NamedWarning:

@@ -9,16 +9,25 @@ from typing import Literal
 from preflight.errors import Problem
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning
+from preflight.warnings.names import with_name
 from preflight_tui.command.shared.printing import print_error, print_json
 
 
-def report_problems(problems: Sequence[Problem], output: str | None) -> None:
-    """Print problems to stderr, and also to stdout for a machine-readable ``output``."""
+def report_problems(
+    problems: Sequence[Problem], output: str | None, warnings: Sequence[Problem] = ()
+) -> None:
+    """Print errors and warnings to stderr, and also to stdout for a machine-readable ``output``."""
+    labelled = [with_name(each) if isinstance(each, NamedWarning) else each for each in warnings]
     if output == "json":
-        print_json({"errors": [problem_json(problem) for problem in problems]}, compact=True)
+        report = {"errors": [problem_json(problem) for problem in problems]}
+        if warnings:
+            report["warnings"] = [problem_json(warning) for warning in warnings]
+        print_json(report, compact=True)
     elif output == "github":
         for problem in problems:
             print(annotation(problem, "error"))
+        for warning in labelled:
+            print(annotation(warning, "warning"))
     elif output == "junit":
         from preflight_tui.command.shared.junit import error_report
 
@@ -29,6 +38,8 @@ def report_problems(problems: Sequence[Problem], output: str | None) -> None:
         print(not_checked_report([str(problem) for problem in problems]))
     for problem in problems:
         print_error(str(problem))
+    for warning in labelled:
+        print_error(f"warning: {warning}")
 
 
 def problem_json(problem: Problem) -> dict[str, object]:

@@ -15,7 +15,7 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions.remote import locate
 from preflight.request import Request, read_reviewed
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn
 from preflight_tui.command.shared.fetching import make_fetcher
 from preflight_tui.command.shared.flags import bundle_path, rollout_options, settings
 from preflight_tui.command.shared.prompts import make_prompter
@@ -50,11 +50,13 @@ def prepare_request(
     validate: Callable[[Prepared], list[Problem]] = blocking_errors,
     *,
     fetch: bool = False,
+    find_warnings: Callable[[Prepared], list[NamedWarning]] | None = None,
 ) -> Prepared:
     """Load, validate and plan a request with the settings from the command line.
 
     This changes to the request's folder if it has one. ``fetch`` downloads what comes from Git.
     Raises :class:`ConfigError` with all problems, including those that ``validate`` returns.
+    It carries the project's warnings, or those of ``find_warnings`` if the whole playbook loaded.
     """
     if request.bundle:
         from preflight_tui.command.shared.bundle_run import prepare_bundle_run
@@ -67,12 +69,18 @@ def prepare_request(
         remotes,
         fetch_plugin=make_fetcher(args, kind="plugin") if fetch else None,
     )
+    is_loaded = not problems
     if prepared is not None:
         problems += validate(prepared)
     if problems or prepared is None:
         if _is_review(path := request.playbook):
             raise ConfigError(f"{path} is a review, not a playbook: use apply --reviewed {path}")
-        raise ConfigError(sort_problems(problems))
+        if prepared is None:
+            raise ConfigError(sort_problems(problems))
+        warnings = prepared.project.warnings
+        if find_warnings is not None and is_loaded:
+            warnings = sort_problems(find_warnings(prepared))
+        raise prepared.warning_policy.refusal(sort_problems(problems), warnings)
     return _with_flag_warnings(prepared, args)
 
 

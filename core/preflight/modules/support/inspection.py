@@ -96,6 +96,16 @@ if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}
   [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ] || add cannot_chmod=yes
 fi
 """)
+# A link may lead out of its folder.
+_PRIVATE_FOLDER = compact(r"""
+dir=${p%/*}
+while [ ! -d "$dir/" ] && [ "$dir" != "${dir%/*}" ]; do dir=${dir%/*}; done
+[ ! -L "$p" ] && dir=$(cd -P "$dir/" 2>/dev/null && pwd) || dir=
+while [ -n "$dir" ]; do
+  case $(ls -ld "$dir") in d????????[-T]*) add in_private_folder=yes; break ;; esac
+  dir=${dir%/*}
+done
+""")
 _HASH = f"""
 if [ "$kind" != file ]; then :
 elif [ ! -r "$p" ]; then hash=; add unreadable=yes
@@ -179,6 +189,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     gid: str = ""
     rights: dict[str, tuple[int, int]] = {}  # on Windows: allowed and denied, by account
     private: bool = False  # ordinary users cannot read it
+    in_private_folder: bool = False  # they cannot enter a folder above it; only if asked for
     unreadable: bool = False  # also for a link whose destination may or may not exist
     sha256: str = ""  # empty if the target has no hashing tool
     signature: str = ""  # changes with the content; only for large files
@@ -221,6 +232,7 @@ def path_script(
     known: tuple[str, str] | None = None,
     staging_folders: bool = False,
     free_space: bool = False,
+    private_folder: bool = False,
     isolated: bool = False,
 ) -> str:
     """Return the script that inspects ``path``, and its content if ``sha256`` is expected.
@@ -240,6 +252,8 @@ def path_script(
         lines.append(_STAGING_FOLDERS)
     if ctx.unapplied:  # an earlier task of this dry run may grant the missing access
         lines.append("add assume_access=yes")
+    if private_folder:
+        lines.append(_PRIVATE_FOLDER)
     lines.append(_KIND)
     if sha256:
         lines += [_HASH, _STAT, _CONTENT]
@@ -289,6 +303,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         uid=uid,
         gid=gid,
         private="stat" in values and is_private_mode(int(mode or "0", 8)),
+        in_private_folder="in_private_folder" in values,
         unreadable="unreadable" in values,
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
@@ -308,9 +323,10 @@ def parse_path(path: str, result: ExecResult) -> PathState:
     )
 
 
-async def read_path(path: str, ctx: TaskContext) -> PathState:
+async def read_path(path: str, ctx: TaskContext, *, private_folder: bool = False) -> PathState:
     """Inspect a path, including the content of a small file."""
-    return parse_path(path, await ctx.exec(path_script(path, ctx, sha256=ANY), short=True))
+    script = path_script(path, ctx, sha256=ANY, private_folder=private_folder)
+    return parse_path(path, await ctx.exec(script, short=True))
 
 
 def expect_file(path: str, state: PathState) -> None:

@@ -110,20 +110,6 @@ async def test_file_gets_a_final_newline_and_goes_with_its_last_line(bench, cron
     assert os.listdir(cron.files) == []
 
 
-async def test_warns_about_crons_path_unless_it_is_set(bench, cron):
-    warnings = []
-    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
-    await bench.check("cron", **{**JOB, "job": "echo nologin '; nologin &>'; /usr/sbin/nologin"})
-    job = {**JOB, "job": "cd / && nologin &> log"}
-    await bench.check("cron", **job)
-    cron.run("crontab -", b"SHELL=/bin/bash\nPATH=/usr/sbin\n")
-    await bench.check("cron", **job)
-    expected = []
-    if not cron.run("grep -s ^PATH= /etc/environment || true"):
-        expected.append("write /usr/sbin/nologin")
-    assert [warning.rpartition(": ")[2] for warning in warnings] == expected
-
-
 async def test_secret_stays_private(bench, cron):
     bench.change_context(used_secrets=["token"])
     check = await bench.converge("cron", **{**JOB, "job": "fetch 50%off"}, file="exhibit")

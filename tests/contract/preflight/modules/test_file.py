@@ -468,13 +468,9 @@ async def test_private_source_is_neither_shown_nor_published_silently(bench, tmp
     assert "every account can read the copy" in str(bench.lines)
 
 
-async def test_permissions_for_a_missing_file_warn(bench, tmp_path):
-    await bench.converge("file", dest=str(tmp_path / "a"))
-    await bench.converge("file", dest=str(tmp_path / "a"), mode="0600")
-    await bench.converge("file", dest=str(tmp_path / "b"), mode="0600", create_only=True)
-    assert bench.lines == []
-    await bench.converge("file", dest=str(tmp_path / "c"), mode="0600")
-    assert "an empty file is created" in str(bench.lines)
+async def test_permissions_for_a_missing_file_create_it(bench, tmp_path):
+    await bench.converge("file", dest=str(tmp_path / "log"), mode="0600")
+    assert (mode(tmp_path / "log"), bench.lines) == (0o600, [])
 
 
 @pytest.mark.parametrize(
@@ -508,8 +504,6 @@ async def test_replacing_the_file_of_another_account_warns(bench):
 @pytest.mark.parametrize(
     ("module", "params", "warning"),
     [
-        ("file", {"content": "{%- if muted %}a{% endif %}"}, "{% if %} is written out as text"),
-        ("file", {"content": "date +{%s} {{ a }}"}, ""),
         ("file", {"dest": "/logs/*.log", "ensure": "absent"}, "* is not expanded"),
         ("file", {"dest": "/logs/{{ 2 * day }}", "ensure": "absent"}, ""),
         ("symlink", {"path": "/logs/*", "ensure": "absent"}, "* is not expanded"),

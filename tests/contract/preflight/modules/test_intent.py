@@ -97,14 +97,8 @@ async def test_an_edit_of_a_missing_file(bench, warnings):
     with pytest.raises(ModuleError, match="does not exist: check the path"):
         await bench.check("file_line", path=path, line="x", create=False)
     await bench.check("file_line", path=path, line="x", ensure="absent", create=False)
-    await bench.check("file_line", path=f"{bench.folder}/conf.d/own", line="x")
-    for earlier in (path, str(bench.folder), "lightdm", ""):
-        bench.change_context(unapplied=touches_of([Change(path=earlier, after="x")]))
-        await bench.check("file_line", path=path, line="x")
-    assert not warnings
-    bench.change_context(unapplied=touches_of([Change(path="/unrelated", after="x")]))
     await bench.converge("file_line", path=path, line="x")
-    assert ["set create: true" in warning for warning in warnings] == [True]
+    assert (Path(path).read_text(), warnings) == ("x\n", [])
 
 
 async def test_an_edit_of_a_file_that_has_moved(bench, warnings):
@@ -156,8 +150,27 @@ async def test_a_private_folder_of_root_in_a_home(bench, home, warnings):
     assert not warnings
 
 
-async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings):
-    path = f"{bench.folder}/conf.d/login"
+@pytest.fixture
+def public_folder():
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        os.chmod(folder, 0o755)
+        yield Path(folder)
+
+
+async def test_a_secret_line_warns_for_as_long_as_it_is_readable(bench, warnings, public_folder):
+    path = public_folder / "conf/login"
+    bench.change_context(used_secrets=["db"])
+    public_folder.chmod(0o700)
+    await bench.converge("file_line", path=str(path), line="x")
+    await bench.converge("file_line", path=str(path), line="y")
+    assert (path.read_text(), warnings) == ("x\ny\n", [])
+    public_folder.chmod(0o755)
+    await bench.check("file_line", path=str(path), line="x")
+    assert ["gets a secret" in warning for warning in warnings] == [True]
+
+
+async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings, public_folder):
+    path = f"{public_folder}/conf.d/login"
     await bench.converge("file", dest=path, mode="0600", create_only=True)
     bench.change_context(used_secrets=["db"])
     await bench.converge("file_line", path=path, line="x")

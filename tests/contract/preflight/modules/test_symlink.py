@@ -35,12 +35,9 @@ async def test_replaces_only_a_file_and_only_with_force(bench, tmp_path):
     assert os.readlink(file) == "other"
 
 
-async def test_missing_destination_warns_unless_forced(bench, tmp_path):
-    await bench.converge("symlink", path=str(tmp_path / "a"), to=".")
-    await bench.converge("symlink", path=str(tmp_path / "a"), to="missing", force=True)
-    assert bench.lines == []
-    await bench.converge("symlink", path=str(tmp_path / "b"), to="missing")
-    assert "missing, which does not exist" in str(bench.lines)
+async def test_destination_may_come_later(bench, tmp_path):
+    await bench.converge("symlink", path=str(tmp_path / "a"), to="missing")
+    assert (os.readlink(tmp_path / "a"), bench.lines) == ("missing", [])
 
 
 async def test_link_is_switched_if_mv_refuses_dangling_links(bench, tmp_path):

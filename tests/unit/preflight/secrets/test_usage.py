@@ -99,8 +99,8 @@ def test_secret_file_without_a_mode_draws_a_warning(
     ready = prepared(tmp_path, task, vars={"far": "secret:c"})
     actual = world_readable_warnings(ready.plans, ready.vault.names, ready.playbook)
     assert [str(problem).partition("site.yml:")[2] for problem in actual] == [
-        "1: task 'keep': the file will contain a secret and be readable by every account: "
-        "set mode: '0600', or another explicit mode"
+        "1: task 'keep': the task writes a secret, and a new file's default mode lets every "
+        "account read it: set mode: '0600', or another explicit mode"
     ] * is_exposed
 
 

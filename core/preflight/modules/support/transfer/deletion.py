@@ -80,7 +80,8 @@ async def check_placeholders(
     if may_refuse and await run_in_thread(partial(is_any_ignored, goal.local_folder, lost)):
         cause = f"Git ignores the files that delete would remove from {goal.path}"
         raise EmptySourceError(f"{problem}, and {cause}: {_EMPTY_FIX}", goal.origin)
-    ctx.warn(Warn.FOLDER_EMPTIED.saying(f"{problem}, so delete empties {goal.path}"))
+    fix = "add the files, or give the task ignore_warnings: [folder_emptied] if that is intended"
+    ctx.warn(Warn.FOLDER_EMPTIED.saying(f"{problem}, so delete empties {goal.path}: {fix}"))
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:

@@ -1,0 +1,60 @@
+"""An error does not hide the warning that explains it, and `init` sets up a safe project."""
+
+import json
+import re
+from pathlib import Path
+
+from tests.support.command import preflight
+
+_MANUAL = Path(__file__).parents[3] / "docs/reference/warnings.md"
+_USES = "tasks:\n  - debug: {msg: '{{ volume }}'}\n  - debug: {msg: 'at {{ volume }}'}\n"
+
+
+def _group_vars(folder):
+    (folder / "group_vars").mkdir()
+    (folder / "group_vars/all.yml").write_text("volume: 3\n")
+    (folder / "site.yml").write_text(_USES)
+
+
+def test_undefined_name_appears_once_with_the_warning_that_explains_it(tmp_path):
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: pc, transport: local}]}")
+    _group_vars(tmp_path)
+    result = preflight(tmp_path, "check", "site.yml")
+    error, warning = result.err.splitlines()
+    assert (result.code, "vars.volume is not defined" in error) == (2, True)
+    assert re.fullmatch(r"warning: .*vars_dir \[vars_file_ignored\]", warning)
+    out = preflight(tmp_path, "validate", "site.yml", "--output", "github").out
+    assert [line.split()[0] for line in out.splitlines()] == ["::error", "::warning"]
+
+
+def test_validate_lists_warnings_beside_both_kinds_of_error(tmp_path):
+    (tmp_path / "preflight.yml").write_text("warnings: {never_tag: error}")
+    tasks = "  - {debug: {msg: '{% if a %}'}, tags: never}\n"
+    for playbook, errors in ((f"tasks:\n{tasks}", 1), (_USES + tasks, 2)):
+        (tmp_path / "site.yml").write_text(playbook)
+        report = json.loads(preflight(tmp_path, "validate", "site.yml", "--output", "json").out)
+        assert len(report["errors"]) == errors
+        assert [warning["code"] for warning in report["warnings"]] == ["inline_template_tag"]
+
+
+def test_new_project_reads_group_vars_and_has_the_errors_of_the_manual(tmp_path):
+    preflight(tmp_path, "init")
+    _group_vars(tmp_path)
+    assert preflight(tmp_path, "validate", "--strict", "site.yml").code == 0
+    block = re.search(r"warnings:\n(  .*\n)+", (tmp_path / "preflight.yml").read_text())[0]
+    assert f"```yaml\n{block}```" in _MANUAL.read_text()
+
+
+def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
+    preflight(tmp_path, "init")
+    film = tmp_path / "shown/film.mp4"
+    for file in (film, tmp_path / "films/.gitkeep"):
+        file.parent.mkdir()
+        file.touch()
+    playbook = f"tasks:\n  - sync: {{src: films, dest: {film.parent}, delete: true}}\n"
+    (tmp_path / "site.yml").write_text(playbook)
+    result = preflight(tmp_path, "apply", "site.yml")
+    assert (result.code, film.exists()) == (1, True)
+    fix = re.search(r"ignore_warnings: \S+", result.out)[0]
+    (tmp_path / "site.yml").write_text(f"{playbook}    {fix}\n")
+    assert (preflight(tmp_path, "apply", "site.yml").code, film.exists()) == (0, False)
