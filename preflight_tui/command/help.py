@@ -7,6 +7,7 @@ import sys
 from argparse import ArgumentParser, Namespace
 from importlib.resources import files
 
+from preflight.warnings import Warn
 from preflight_tui.command.parser import build_parser, top_parser
 from preflight_tui.command.registry import resolve_command
 from preflight_tui.command.shared.manual import look_up, pages
@@ -37,9 +38,11 @@ def run(args: Namespace) -> int:
     is_command = not extra_words
     if is_command:
         print(build_parser(command, f"preflight-tui {path}").format_help())
-    text = look_up(" ".join(words))
+    query = " ".join(words)
+    as_warning = query.replace("-", "_")
+    text = look_up(as_warning if as_warning in set(Warn) else query)
     if not text and not is_command:
-        message = f"the manual has no entry for {' '.join(words)!r}"
+        message = f"the manual has no entry for {query!r}"
         print_error(f"{message}; all pages: preflight-tui help")
         return 1
     _show(text)

@@ -6,7 +6,6 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator, Sequence
 
 from preflight.engine.validation import param_errors
-from preflight.errors import sort_problems
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight_tui.command.shared.flags import (
@@ -34,8 +33,8 @@ def run(args: Namespace) -> int:
     if args.output == "json":
         print_json([_to_json(plan) for plan in prepared.plans])
         return 0
-    for warning in sort_problems(prepared.warning_policy.visible(prepared.warnings())):
-        print_error(plain(warning.labelled))
+    for warning in prepared.warning_policy.visible(prepared.warnings()):
+        print_error(f"warning: {plain(warning.labelled)}")
     for line in prepared.playbook.description.splitlines():
         print(plain(line))
     targets_by_lines: dict[tuple[str, ...], list[str]] = {}

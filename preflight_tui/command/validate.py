@@ -124,7 +124,7 @@ def _report(result: str, warnings: list[NamedWarning], args: Namespace) -> None:
     if args.output == "json":
         return
     for warning in warnings:
-        print_error(str(warning))
+        print_error(f"warning: {warning}")
         if args.output == "github":
             print(annotation(warning, "warning"))
     print_line(f"{result}; {pluralize(len(warnings), 'warning')}" if warnings else result)

@@ -291,6 +291,9 @@ class Differences:
         if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
             done = msgspec.structs.replace(event, status="changed", error="")
             self._add(done, item_changes, [], labels)  # the loop's other items
+        elif event.reason == Reason.WARNING_AS_ERROR and event.partly_applied:
+            done = msgspec.structs.replace(event, status="changed", message="done", error="")
+            self._add(done, changes, [], [])  # the error came after the change
         errors = self._errors.pop((event.target, event.task), [])
         if event.status == "failed" or event.reason == Reason.NOT_AS_REVIEWED:
             name = plain(self._qualified_name(event.task, event.name))

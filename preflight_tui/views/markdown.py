@@ -138,7 +138,9 @@ def fenced(text: str, language: str = "") -> str:
 
 def _warning_text(warning: RunWarning, limits: _Limits) -> str:
     targets = f" on {limits.targets(sorted(warning.targets))}" if warning.targets else ""
-    text = ": ".join(filter(None, [warning.task_name, warning.text, one_line(warning.detail)]))
+    text = ": ".join(
+        filter(None, [warning.task_name, warning.shared_text, one_line(warning.detail)])
+    )
     return f"\n**warning**{targets}: {escape(limits.line(text))}\n"
 
 

@@ -3,29 +3,39 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from urllib.parse import quote
 
 import msgspec
 
-from preflight.events import Diagnostic, Event, PluginWarning
+from preflight.events import Diagnostic, Event, PluginWarning, TargetFinished, TaskFinished
 from preflight.warnings import named_text
 from preflight_tui.views.wording import join_truncated
 
 _MAX_NAMES = 5
 _MAX_TASKS = 2
+_MAX_REPEATS = 2  # after the first of one name and task
 
 
 class RunWarning(msgspec.Struct, kw_only=True):
     """A warning in the words of its first target. ``targets`` is empty if it concerns the run.
 
     ``text`` ends with the warning's name. ``tasks`` has the name of each task by its key.
+    ``example`` is that first target, if the words differ on others. ``repeats`` has the warning's
+    name and its task's key, if that task has given one of this name before.
     """
 
     text: str
     detail: str
     tasks: dict[str, str] = {}
     targets: dict[str, None] = {}
+    example: str = ""
+    repeats: tuple[str, str] | None = None
+
+    @property
+    def shared_text(self) -> str:
+        """The text in a form that is true for all targets."""
+        return f"for example on {self.example}: {self.text}" if self.example else self.text
 
     @property
     def task_name(self) -> str:
@@ -35,7 +45,7 @@ class RunWarning(msgspec.Struct, kw_only=True):
     def describe(self, max_names: int = _MAX_NAMES) -> str:
         """Return the targets, the task and the text as one unsanitized line."""
         targets = join_truncated(sorted(self.targets), max_names)
-        return ": ".join(filter(None, [targets, self.task_name, self.text]))
+        return ": ".join(filter(None, [targets, self.task_name, self.shared_text]))
 
 
 class Warnings:
@@ -44,6 +54,7 @@ class Warnings:
     def __init__(self) -> None:
         self._by_key: dict[tuple[str, str], RunWarning] = {}
         self._by_pattern: dict[tuple[str, ...], tuple[str, str]] = {}
+        self._kinds: set[tuple[str, str]] = set()  # by name and task
 
     def __len__(self) -> int:
         return len(self._by_key)
@@ -66,12 +77,68 @@ class Warnings:
             key = self._by_pattern.setdefault((group, *around_name(event.target, text)), key)
         is_new = key not in self._by_key
         if is_new:
-            self._by_key[key] = RunWarning(text=named_text(text, event.code), detail=detail)
-        if event.task not in self._by_key[key].tasks:
-            self._by_key[key].tasks[event.task] = task_name(event)
+            kind = event.code, event.task
+            self._by_key[key] = RunWarning(
+                text=named_text(text, event.code),
+                detail=detail,
+                repeats=kind if all(kind) and kind in self._kinds else None,
+            )
+            self._kinds.add(kind)
+        warning = self._by_key[key]
+        if event.task not in warning.tasks:
+            warning.tasks[event.task] = task_name(event)
         if event.target:
-            self._by_key[key].targets[event.target] = None
-        return self._by_key[key] if is_new else None
+            warning.targets[event.target] = None
+        if text != key[1]:
+            warning.example = next(iter(warning.targets), "")
+        return warning if is_new else None
+
+
+def folded(warnings: Iterable[RunWarning]) -> list[RunWarning]:
+    """Put one line in place of the repeats of a warning, if a task has many, as a loop may."""
+    groups: dict[object, list[RunWarning]] = {}
+    for warning in warnings:
+        groups.setdefault(warning.repeats or id(warning), []).append(warning)
+    shown: list[RunWarning] = []
+    for group in groups.values():
+        if (kind := group[0].repeats) is None or len(group) <= _MAX_REPEATS:
+            shown += group
+            continue
+        text = named_text(f"and {len(group)} more, which -v shows", kind[0])
+        tasks = {key: name for each in group for key, name in each.tasks.items()}
+        targets = {target: None for each in group for target in each.targets}
+        shown.append(RunWarning(text=text, detail="", tasks=tasks, targets=targets))
+    return shown
+
+
+class LooseErrors:
+    """An event sink for the warnings set to ``error`` that no failed task or target quotes."""
+
+    def __init__(self) -> None:
+        self._first: dict[str, dict[tuple[str, str], str]] = {}  # by target, then task and name
+
+    def __call__(self, event: Event) -> None:
+        match event:
+            case Diagnostic(level="error") if event.code:
+                errors = self._first.setdefault(event.target, {})
+                errors.setdefault((event.task, event.code), event.summary)
+            case TaskFinished(status="failed") | TargetFinished() if event.target in self._first:
+                cause = event.error if isinstance(event, TaskFinished) else event.message
+                errors = self._first[event.target].items()
+                self._first[event.target] = {key: text for key, text in errors if text not in cause}
+            case _:
+                pass
+
+    def lines(self) -> list[str]:
+        """Return each error after its targets, if it has any. The text is not sanitized."""
+        targets: dict[str, dict[str, None]] = {}
+        for target, errors in sorted(self._first.items()):
+            for text in errors.values():
+                targets.setdefault(text, {}).update({target: None} if target else {})
+        return [
+            f"{join_truncated(list(names), _MAX_NAMES)}: {text}" if names else text
+            for text, names in targets.items()
+        ]
 
 
 def around_name(target: str, text: str) -> list[str]:

@@ -339,6 +339,9 @@ class Engine:
             others=prepared.other_playbooks(Digests(key)),
             definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )
+        if self._request.health != "only":
+            targets = sorted(self._targets)
+            self._warnings += recorder.foreseen_errors(targets, prepared.warning_policy)
         self.bus.add_sink(recorder)
         return key, recorder
 

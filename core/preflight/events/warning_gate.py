@@ -1,11 +1,14 @@
 """Apply the user's decisions to the warnings that arise during a run.
 
-A warning that is set to ``error`` becomes an error event, and closes the gate of its target. Each
-task passes that gate between its check and its apply. So a warning from a check stops that very
-task, and one from a connection or an apply stops the next.
+A warning that is set to ``error`` becomes an error event, and waits here until it has failed what
+it is about. A task asks for its own errors after its check and after its apply. A target asks
+before its tasks, and at its end takes whatever is left. Any other error only fails the run.
 """
 
 from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
 
 from preflight.errors import PreflightError, Reason
 from preflight.events.types import Diagnostic, Event, PluginWarning
@@ -19,16 +22,21 @@ def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Di
     return Diagnostic(target=target, task=task, level="warning", code=code, summary=str(warning))
 
 
+class _Source(NamedTuple):
+    task: str
+    item: int | None
+
+
 class WarningGate:
-    """The policy of a run, and the errors that have yet to stop a task, in one process."""
+    """The policy of a run, and the errors that have yet to fail something, in one process."""
 
     def __init__(self) -> None:
         self.policy = WarningPolicy()
         self.has_error = False
         """Whether the run has reported a warning as an error, which makes it fail."""
-        self._pending: dict[str, str] = {}
+        self._pending: dict[str, dict[_Source, str]] = {}  # the first errors, by target
 
-    def decide(self, event: Diagnostic | PluginWarning) -> Event | None:
+    def decide(self, event: Diagnostic | PluginWarning, item: int | None = None) -> Event | None:
         """Return a warning's event as it is, an error in its place, or ``None`` if ignored."""
         if self.policy.is_ignored(event.code):
             return None
@@ -37,7 +45,7 @@ class WarningGate:
         is_plugin = isinstance(event, PluginWarning)
         text = f"plugin {event.plugin}: {event.detail}" if is_plugin else event.summary
         summary = error_text(text, event.code)
-        self._pending.setdefault(event.target, summary)
+        self._pending.setdefault(event.target, {}).setdefault(_Source(event.task, item), summary)
         return Diagnostic(
             target=event.target, task=event.task, level="error", code=event.code, summary=summary
         )
@@ -48,7 +56,23 @@ class WarningGate:
         self.has_error |= self.policy.is_error(event.code)
         return self.decide(event) if is_warning else event
 
-    def admit(self, target: str) -> None:
-        """Let a task of ``target`` go on to its change, or raise :class:`PreflightError`."""
-        if error := self._pending.pop(target, ""):
-            raise PreflightError(Reason.WARNING_AS_ERROR, error)
+    def task_error(self, target: str, task: str) -> PreflightError | None:
+        """Take the errors of a task, and return the first."""
+        return self._take(target, lambda source: source.task == task)
+
+    def item_error(self, target: str, task: str, item: int | None) -> PreflightError | None:
+        """Take the error of one item of a task."""
+        return self._take(target, lambda source: source == (task, item))
+
+    def target_error(self, target: str) -> PreflightError | None:
+        """Take the error about a target that belongs to none of its tasks."""
+        return self.task_error(target, "")
+
+    def remaining_error(self, target: str) -> PreflightError | None:
+        """Take all that is left for a target, and return the first."""
+        return self._take(target, lambda _: True)
+
+    def _take(self, target: str, is_wanted: Callable[[_Source], bool]) -> PreflightError | None:
+        pending = self._pending.get(target, {})
+        texts = [pending.pop(source) for source in list(pending) if is_wanted(source)]
+        return PreflightError(Reason.WARNING_AS_ERROR, texts[0]) if texts else None

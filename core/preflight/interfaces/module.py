@@ -235,7 +235,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             return
         if self.on_warning is not None:
             self.on_warning(warning)
-        elif (decided := self.warning_gate.decide(event)) is not None:
+        elif (decided := self.warning_gate.decide(event, self.item_index)) is not None:
             self.emit(decided)
             if decided is event:
                 self.note(event.summary)

@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from preflight.errors import ConfigError, Problem
+from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.warnings.names import NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "error"]
@@ -29,9 +29,9 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         return self.levels.get(name) == "error"
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
-        """Return the warnings that are not ignored, each once for all tasks that share it."""
+        """Return the warnings that are not ignored, by line, and once for all their tasks."""
         alike: dict[object, list[NamedWarning]] = {}
-        for warning in dict.fromkeys(warnings):
+        for warning in sort_problems(dict.fromkeys(warnings)):
             if not (warning.is_waived or self.is_ignored(warning.name)):
                 key = (warning.name, warning.text) if warning.tasks else warning
                 alike.setdefault(key, []).append(warning)

@@ -38,5 +38,5 @@ def project_with_inventory() -> Project:
     if not project.has_inventory:
         raise ConfigError(no_inventory_message(project))
     for warning in project.warning_policy.visible(project.warnings):
-        print_error(plain(warning.labelled))
+        print_error(f"warning: {plain(warning.labelled)}")
     return project

@@ -51,13 +51,20 @@ def problem_json(problem: Problem) -> dict[str, object]:
 
 def annotation(problem: Problem, level: Literal["error", "warning"]) -> str:
     """Format a problem as a GitHub Actions annotation."""
-    workspace = os.environ.get("GITHUB_WORKSPACE")  # annotation paths are relative to this
-    file = os.path.relpath(problem.file, workspace) if workspace and problem.file else problem.file
+    file = problem.file and _annotation_path(problem.file)
     location = {"file": file, "line": problem.line, "col": problem.column}
     properties = ",".join(
         f"{name}={_escape_property(str(value))}" for name, value in location.items() if value
     )
     return f"::{level} {properties}".rstrip() + f"::{_escape_data(problem.message)}"
+
+
+def _annotation_path(file: str) -> str:
+    """Return the path from GitHub's workspace, or elsewhere from the current folder."""
+    try:
+        return os.path.relpath(file, os.environ.get("GITHUB_WORKSPACE") or os.curdir)
+    except ValueError:  # on another drive
+        return file
 
 
 def _escape_data(text: str) -> str:

@@ -72,7 +72,7 @@ from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.script_run import OneTask, is_script
-from preflight_tui.views.warnings import RunWarning, Warnings
+from preflight_tui.views.warnings import RunWarning, Warnings, folded
 from preflight_tui.views.waves import is_not_set_up, list_names
 from preflight_tui.views.wording import pluralize
 
@@ -312,8 +312,10 @@ class TextView:
         if isinstance(event, Diagnostic):  # a task's warning is also a line of its output
             self._warning_lines.add((event.target, event.task, event.summary))
         warning = self._warnings.add(event, self._names.of)
-        is_due = self._verbose or self._has_one_target or not event.target
-        if warning is not None and is_due and not self._quiet:
+        if warning is None or self._quiet:
+            return
+        is_complete = (self._has_one_target or not event.target) and not warning.repeats
+        if self._verbose or is_complete:
             self._shown_warnings.add(id(warning))
             task = f"{warning.task_name}: " if warning.task_name else ""
             self._write_event(event, ("warning", "warning"), ": ", task, warning.text)
@@ -524,6 +526,8 @@ class TextView:
         told = self._waves.status.reason if self._waves.is_halted else ""
         for label, *pieces in (each for each in self._failures if not _is_told(each, told)):
             self._write(self._join([(label, "failed"), "  ", *pieces]))
+        for error in self._results.loose_errors.lines():
+            self._write(self._join([("error", "failed"), "  ", error]))
         if lines := self._waves.halt_lines():
             self._write(self._join([("halted", "failed"), "  ", lines[0]]))
             if self._waves.status.needs_apply:
@@ -535,7 +539,7 @@ class TextView:
 
     def _run_finished(self, event: RunFinished) -> None:
         self._write = self._write_summary
-        for warning in self._warnings:
+        for warning in self._warnings if self._verbose else folded(self._warnings):
             self._list_warning(warning)
         if self._quiet:
             self._list_failures(event)

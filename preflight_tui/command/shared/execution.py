@@ -54,8 +54,8 @@ def run_request(
     gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of a run's CPU time
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     prepared = prepare_request(request, args, fetch=True)
-    for warning in (*warnings, *plain_secret_warnings(getattr(args, "var", []))):
-        print_warning(prepared.warning_policy, warning)
+    warnings = [*warnings, *plain_secret_warnings(getattr(args, "var", []))]
+    prepared = replace(prepared, request_warnings=[*prepared.request_warnings, *warnings])
 
     def on_start(folder: Path) -> None:
         nonlocal record
@@ -69,6 +69,8 @@ def run_request(
     record: Path | None = None
     try:
         if request.retry is not None and not prepared.plans:
+            for warning in warnings:
+                print_warning(prepared.warning_policy, warning)
             scope = ", ".join(filter(None, request.retry.paths)) or f"run {request.retry.run_id}"
             print_error(f"nothing is left to retry in {scope}")
             _name_unfinished_run(original_cwd)

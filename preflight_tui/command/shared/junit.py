@@ -34,7 +34,7 @@ from preflight_tui.views.outlook import DELETES_UNLISTED, is_waiting
 from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain, plain_lines, plain_output
-from preflight_tui.views.warnings import Warnings
+from preflight_tui.views.warnings import LooseErrors, Warnings
 
 _ITEM_TAIL_LINES = 20
 _NOT_IN_XML = re.compile("[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -69,6 +69,7 @@ def junit_sink(out: TextIO) -> Sink:
     suites: dict[str, Element] = {}
     names = TaskNames()
     warnings = Warnings()
+    loose_errors = LooseErrors()
     scripts = OwnScripts()
     loops = _FailedItems()
     dry_run = False
@@ -91,6 +92,7 @@ def junit_sink(out: TextIO) -> Sink:
         event = scripts.describe(event)
         names(event)
         warnings.add(event, names.of)
+        loose_errors(event)
         match event:
             case RunStarted():
                 root.set("name", _xml_text(event.playbook))
@@ -133,6 +135,7 @@ def junit_sink(out: TextIO) -> Sink:
                 _add_problem(add_case(halt, f"wave {event.wave}"), "error", "halted", event.reason)
                 _set_totals(suite(halt.target), 0.0)
             case RunFinished():
+                _add_errors(root, loose_errors.lines())
                 _add_warnings(root, warnings)
                 _set_totals(root, event.elapsed_ms)
                 out.write(_document(root))
@@ -194,6 +197,17 @@ def _add_result(case: Element, event: TaskFinished, dry_run: bool) -> None:
     elif message := (event.error or event.message) + later:
         status = "waits" if is_waiting(event) else status_word(event.status, dry_run=dry_run)
         SubElement(case, "system-out").text = _xml_lines(f"{status}: {message}")
+
+
+def _add_errors(root: Element, errors: Sequence[str]) -> None:
+    """Add a suite for the warnings set to ``error`` that have failed no task or target."""
+    if not errors:
+        return
+    suite = SubElement(root, "testsuite", name="preflight errors")
+    for error in errors:
+        case = SubElement(suite, "testcase", name="error", classname="errors", time="0.000")
+        _add_problem(case, "error", Reason.WARNING_AS_ERROR, error)
+    _set_totals(suite, 0.0)
 
 
 def _add_warnings(root: Element, warnings: Warnings) -> None:

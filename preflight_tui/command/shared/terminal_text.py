@@ -73,6 +73,8 @@ class TerminalView:
                 self._print([[*prefix, (plain_output(line.text), "")] for line in event.lines])
             case Diagnostic(level="warning") | PluginWarning():
                 self._warn(event)
+            case Diagnostic(level="error") if event.code:
+                pass  # the report has it
             case Diagnostic():
                 label = [("error: ", "failed")] if event.level == "error" else []
                 first = [*self._prefix(event), *label, (plain(event.summary), "")]
@@ -101,7 +103,7 @@ class TerminalView:
     def _warn(self, event: Event) -> None:
         if (warning := self._warnings.add(event, self._task_name)) is None:
             return
-        if event.target and len(self._results.run.targets) > 1:
+        if warning.repeats or (event.target and len(self._results.run.targets) > 1):
             self._held_warnings.append(warning)
         else:
             self._print(warning_lines(warning, self._layout(terminal_size()[0])))

@@ -94,14 +94,58 @@ def test_error_in_a_check_prevents_the_change_despite_ignore_errors(tmp_path, fl
     assert (tmp_path / "made").exists()
 
 
-@pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
-@pytest.mark.parametrize("is_last", [True, False])
-def test_error_in_an_apply_fails_the_run_and_stops_the_next_task(tmp_path, flags, is_last):
-    later = [] if is_last else [f"directory: {{path: {tmp_path / 'later'}}}"]
-    _project(tmp_path, [_script(tmp_path, warns_in="apply"), *later], "{from_script: error}")
+@pytest.mark.parametrize("flags", [["-t", "pc1"], ["--processes", "2"]])
+def test_error_in_an_apply_fails_its_own_task_and_keeps_the_handler_due(tmp_path, flags):
+    tasks = [
+        _script(tmp_path, warns_in="apply", more=", ignore_errors: true"),
+        f"{{on_change: lamp, directory: {{path: {tmp_path / 'handled'}}}}}",
+        f"{{always: true, directory: {{path: {tmp_path / 'started'}}}}}",
+    ]
+    _project(tmp_path, tasks, "{from_script: error}")
     outcome = preflight(tmp_path, "apply", "site.yml", *flags)
-    assert (outcome.code, "dim lamp [from_script, set to error]" in outcome.out) == (1, True)
-    assert not (tmp_path / "later").exists()
+    assert (outcome.code, "! lamp failed on pc1" in outcome.out) == (1, True), outcome
+    assert "~ lamp" in outcome.out
+    assert ((tmp_path / "started").exists(), (tmp_path / "handled").exists()) == (True, False)
+    assert preflight(tmp_path, "retry").code == 1
+    tasks[0] = "{name: lamp, shell: {cmd: 'true', unless: ['true']}}"
+    _project(tmp_path, tasks)
+    assert preflight(tmp_path, "apply", "site.yml").code == 0
+    assert (tmp_path / "handled").exists()
+
+
+def test_error_in_the_last_task_halts_a_rollout_and_shows_everywhere(tmp_path):
+    _project(tmp_path, [_script(tmp_path, warns_in="apply")], "{from_script: error}")
+    out = preflight(tmp_path, "apply", "site.yml", "--waves", "pc1,rest", "-q").out
+    assert "dim lamp [from_script, set to error]" in out
+    assert "targets 1 failed, 1 not started" in out
+    assert 'failures="1"' in preflight(tmp_path, "replay", "--output", "junit").out
+
+
+def test_removed_task_as_an_error_stops_each_run_until_it_is_let_go(tmp_path):
+    kept, removed = (f"{{name: {n}, directory: {{path: {tmp_path / n}}}}}" for n in "ab")
+    _project(tmp_path, [kept, removed])
+    assert preflight(tmp_path, "apply", "site.yml").code == 0
+    _project(tmp_path, [kept], "{task_removed: error}")
+    for command in ("apply", "check"):
+        outcome = preflight(tmp_path, command, "site.yml")
+        assert (outcome.code, outcome.err.count("no longer in site.yml: 'b'")) == (2, 1), outcome
+    assert preflight(tmp_path, "apply", "site.yml", "--ignore-warning", "task_removed").code == 0
+    assert preflight(tmp_path, "check", "site.yml").code == 0
+
+
+def test_run_counts_the_warnings_about_its_command_line(tmp_path):
+    _project(tmp_path, [_page(tmp_path)])
+    out = preflight(tmp_path, "check", "site.yml", "-e", "token=abc").out
+    assert "[plaintext_password]" in out
+    assert f"; {out.count('warning: ')} warnings; " in out
+
+
+def test_validate_labels_its_warnings_and_annotates_relative_paths(tmp_path, monkeypatch):
+    monkeypatch.delenv("GITHUB_WORKSPACE", raising=False)
+    _project(tmp_path, [_page(tmp_path)], more="vars:\n  colour: #ff0000\n")
+    outcome = preflight(tmp_path, "validate", "site.yml", "--output", "github")
+    assert [line[:9] for line in outcome.err.splitlines()] == ["warning: "] * 2
+    assert "::warning file=preflight.yml," in outcome.out
 
 
 def test_review_keeps_the_flag_of_its_check(tmp_path):
@@ -147,6 +191,7 @@ def test_misspelt_name_gets_a_suggestion(tmp_path):
 
 def test_help_explains_a_warning(tmp_path):
     assert "content_template" in preflight(tmp_path, "help", _TAG).out
+    assert "content_template" in preflight(tmp_path, "help", _TAG.replace("_", "-")).out
 
 
 def test_empty_tags_warn_and_can_stop_the_run(tmp_path):
@@ -166,11 +211,13 @@ def test_warning_that_only_validate_shows_stops_a_run_as_an_error(tmp_path):
 
 
 @pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
-def test_error_about_a_target_stops_its_first_task(tmp_path, flags):
+def test_error_about_a_target_fails_it_before_its_first_task(tmp_path, flags):
     task = f"{{when: facts.own.room != 1, directory: {{path: {tmp_path / 'made'}}}}}"
     facts = "facts: {room: 'echo no >&2; false'}"
     _project(tmp_path, [task], "{custom_fact_failed: error}", facts)
-    assert preflight(tmp_path, "apply", "site.yml", *flags).code == 1
+    outcome = preflight(tmp_path, "apply", "site.yml", "-q", *flags)
+    assert (outcome.code, outcome.out.count("[custom_fact_failed, set to error]")) == (1, 2)
+    assert "targets 2 failed; tasks 2 skipped" in outcome.out
     assert not (tmp_path / "made").exists()
 
 

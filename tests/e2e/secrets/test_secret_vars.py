@@ -65,7 +65,7 @@ def test_retry_accepts_a_request_from_an_earlier_version(tmp_path: Path) -> None
     args = ("apply", "site.yml", "-e", "a.token=hunter2-long", "--run-id", "old")
     result = preflight(tmp_path, *args)
     assert result.code == 1
-    assert "-e a.token may be printed, and is stored in plain text" in result.err
+    assert "-e a.token may be printed, and is stored in plain text" in result.out
     request = {
         "playbook": "site.yml",
         "overrides": ["a.token=hunter2-long"],

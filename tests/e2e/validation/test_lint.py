@@ -47,7 +47,7 @@ def test_warns_about_lost_backslashes(tmp_path: Path) -> None:
     )
     result = preflight(tmp_path, "validate", "play.yml")
     assert result.code == 0
-    assert [line.partition(": ")[0] for line in result.err.splitlines()] == [
+    assert [line.split(": ")[1] for line in result.err.splitlines()] == [
         "play.yml",
         "play.yml:3",
         "play.yml:5",
@@ -75,7 +75,7 @@ def test_warns_about_single_braces(tmp_path: Path) -> None:
     )
     result = preflight(tmp_path, "validate", "play.yml")
     message = "{target.name} is not a template: write {{ target.name }} [template_not_rendered]"
-    assert (result.code, result.err) == (0, f"play.yml:2: task 'directory': {message}\n")
+    assert (result.code, result.err) == (0, f"warning: play.yml:2: task 'directory': {message}\n")
 
 
 def test_warns_about_shell_variable_in_args(tmp_path: Path) -> None:
@@ -88,7 +88,7 @@ def test_warns_about_shell_variable_in_args(tmp_path: Path) -> None:
     assert (result.code, result.err.splitlines()) == (
         0,
         [
-            f"play.yml:2: task 'shell': args: {entry!r} {message}"
+            f"warning: play.yml:2: task 'shell': args: {entry!r} {message}"
             for entry in ("$HOME/films", "${HOME}/a")
         ],
     )
@@ -102,7 +102,7 @@ def test_warns_about_unknown_custom_fact(tmp_path: Path) -> None:
     )
     result = preflight(tmp_path, "validate", "play.yml")
     message = "facts.own.scren is not defined; did you mean 'screen'? [undefined_name]"
-    assert (result.code, result.err) == (0, f"play.yml:2: task 'shell': {message}\n")
+    assert (result.code, result.err) == (0, f"warning: play.yml:2: task 'shell': {message}\n")
 
 
 def test_warns_about_value_parsed_as_comment(tmp_path: Path) -> None:
@@ -138,7 +138,7 @@ def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
     result = preflight(tmp_path, "validate", "play.yml")
     assert (result.code, result.err) == (
         0,
-        "a, c have the same address, 10.0.0.1: check for a typo [duplicate_address]\n",
+        "warning: a, c have the same address, 10.0.0.1: check for a typo [duplicate_address]\n",
     )
 
 

@@ -120,21 +120,35 @@ class StateMerger:
                 other.remove_half_applied(taken_marks, self._is_alive)
             progress.stored_elsewhere.difference_update(taken_marks)
         if not progress.has_forgotten_removed_tasks:
-            warnings += self._forget_removed_tasks(target, stored)
+            warnings += self._removed_tasks(target, stored, forget=True)
             progress.has_forgotten_removed_tasks = True
         return warnings
 
-    def _forget_removed_tasks(self, target: str, stored: PlaybookState) -> list[NamedWarning]:
-        """Drop them from the imports' states. Return a warning with those of ``stored`` too."""
+    def foreseen_warnings(self, target: str) -> list[NamedWarning]:
+        """Return the warnings that the first write would give, without forgetting anything."""
+        try:
+            stored = self.read(target)
+        except ConfigError:  # reported when the state is saved
+            return []
+        _, warnings = self.foreign_triggers(stored)
+        return warnings + self._removed_tasks(target, stored, forget=False)
+
+    def _removed_tasks(
+        self, target: str, stored: PlaybookState, *, forget: bool
+    ) -> list[NamedWarning]:
+        """Warn of those in ``stored`` and in the imports' states. ``forget`` drops the latter."""
         if self._definitions is None:
             return []
         removed = [removed_from_playbook(stored.tasks, self._tasks, self._definitions)]
         if self._others is not None:
             for other in self._others.imported_states(target):
                 if tasks := removed_from_import(other, self._tasks, self._definitions):
-                    other.forget(tasks)
+                    if forget:
+                        other.forget(tasks)
                     removed.append(tasks)
-        return [removal_warning(self._playbook, each_once(removed))] if any(removed) else []
+        if not any(removed):
+            return []
+        return [removal_warning(self._playbook, each_once(removed), is_forgotten=forget)]
 
     def _merge(
         self, stored: PlaybookState, progress: TargetProgress, foreign: set[Trigger]

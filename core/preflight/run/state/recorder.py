@@ -54,7 +54,7 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.run.state.progress import Backlog, TargetProgress
 from preflight.run.state.removed_tasks import Definitions
 from preflight.run.state.triggers import Handlers, approved_causes
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn, WarningPolicy
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
 
@@ -141,6 +141,13 @@ class StateRecorder:
             self._progress[event.target].finished = True
             self._save(event.target)
             del self._progress[event.target]
+
+    def foreseen_errors(self, targets: Sequence[str], policy: WarningPolicy) -> list[NamedWarning]:
+        """Return the warnings about what a run would forget, if they are set to ``error``."""
+        if not any(map(policy.is_error, (Warn.TASK_REMOVED, Warn.ON_CHANGE_NOT_RUN))):
+            return []
+        found = (each for target in targets for each in self._files.foreseen_warnings(target))
+        return [warning for warning in found if policy.is_error(warning.name)]
 
     async def triggers(self, target: str) -> list[Due]:
         """Return the triggers that are left, of any run."""

@@ -97,12 +97,15 @@ def each_once(removed: Iterable[Mapping[str, TaskState]]) -> list[tuple[str, Tas
     return joined
 
 
-def removal_warning(playbook: str, removed: Sequence[tuple[str, TaskState]]) -> NamedWarning:
+def removal_warning(
+    playbook: str, removed: Sequence[tuple[str, TaskState]], *, is_forgotten: bool = True
+) -> NamedWarning:
     names = ", ".join(repr(task.name) for _, task in removed[:_MAX_NAMED])
     if len(removed) > _MAX_NAMED:
         names += f" and {len(removed) - _MAX_NAMED} more"
+    who = "this run" if is_forgotten else f"an apply with --ignore-warning {Warn.TASK_REMOVED}"
     return Warn.TASK_REMOVED.saying(
-        f"no longer in {playbook}: {names}. Removing a task does not undo its work, and this run "
+        f"no longer in {playbook}: {names}. Removing a task does not undo its work, and {who} "
         "forgets it: see 'preflight help go-back'"
     )
 

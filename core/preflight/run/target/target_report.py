@@ -82,6 +82,8 @@ class TargetReport:
         if self.outcomes.fails_only_for_review and not is_unwell:
             self.has_unreviewed_change = True
             return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
+        if status == "ok" and (error := self._context.warning_gate.remaining_error(self._name)):
+            return self.failed(error)
         if status != "ok" or not self._plan.health:
             return self.finished(status)
         if health is None:
@@ -94,6 +96,10 @@ class TargetReport:
             message = f"health unknown: {health.reason}"
             return self.finished("failed", reason=Reason.HEALTH_UNKNOWN, message=message)
         return self.finished("ok")
+
+    def failed(self, error: PreflightError) -> str:
+        """Report a failure that belongs to no task."""
+        return self.finished("failed", reason=error.reason, message=error.message)
 
     def health_unknown(self, phase: HealthPhase, reason: str) -> HealthChecked | None:
         """Report that the health checks, if there are any, could not run."""

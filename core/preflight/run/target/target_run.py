@@ -155,6 +155,8 @@ class TargetRun:
 
     async def _refusal(self, context: TargetContext) -> Ending | None:
         """Refuse a target that cannot run the tasks, continue a retry, or run the health checks."""
+        if error := context.warning_gate.target_error(self._name):
+            return partial(self._report.failed, error)
         violations = context.requirements.violations(self._plan)
         if violations := violations or await obstacles_to_retry(self._plan, context):
             if context.dry_run:  # the verdict does not depend on the tasks

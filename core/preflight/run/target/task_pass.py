@@ -170,4 +170,5 @@ class TaskPass:
 
     def _warn(self, spec: TaskSpec, warning: NamedWarning) -> None:
         if warning.name not in spec.ignored_warnings:
-            self.context.emit(warning_event(warning, self._name))
+            is_error = self.context.warning_gate.policy.is_error(warning.name)  # it fails the task
+            self.context.emit(warning_event(warning, self._name, spec.key if is_error else ""))

@@ -19,7 +19,6 @@ from collections.abc import Awaitable, Callable, Sequence
 import msgspec
 from msgspec.structs import replace
 
-from preflight.errors import PreflightError
 from preflight.events import Status
 from preflight.interfaces.module import (
     Item,
@@ -52,6 +51,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     checks: list[ItemResult] = []
     to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
+    changed: set[int] = set()
 
     async def run(self) -> Status:
         await self.review.bind(self.ctx)
@@ -60,7 +60,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
         self.reporter.start()
         await self.scheduler.check(self._checked)
-        self.ctx.warning_gate.admit(self.ctx.target.name)
+        self._fail_for_warnings()
         await self.review.conclude(self.ctx)
         self.reporter.end_phase()
 
@@ -80,7 +80,15 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             await self.review.confirm()
 
         await self.journal.compare_sources()
+        self._fail_for_warnings()
         return self.reporter.finish()
+
+    def _fail_for_warnings(self) -> None:
+        """Raise if the task has given a warning that is set to ``error``."""
+        if error := self.ctx.warning_gate.task_error(self.ctx.target.name, self.ctx.task):
+            if self.changed:
+                self.ctx.on_changed()
+            raise error
 
     def _checked(self, result: ItemResult) -> None:
         result = self.review.record_check(result)
@@ -108,10 +116,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                     self._applied(replace(result, changed=False))
                     return
                 state = second_check.state  # read under the lock, so it is current
-                try:
-                    ctx.warning_gate.admit(ctx.target.name)
-                except PreflightError as exc:
-                    self._applied(ItemResult(index=item.index, failure=exc))
+                if error := ctx.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+                    self._applied(ItemResult(index=item.index, failure=error))
                     return
             await apply_item(
                 item,
@@ -122,5 +128,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             )
 
     def _applied(self, result: ItemResult) -> None:
+        if result.changed and result.failure is None:
+            self.changed.add(result.index)
         self.journal.item_applied(result)
         self.reporter.applied(result)

@@ -103,6 +103,8 @@ def next_step(results: Results, end: RunFinished, invocation: Invocation | None)
                 others = ",".join(f"!{name}" for name in sorted(left_out))
                 return again("If the earlier waves need the fix too", "apply", *_flag("-t", others))
         return None
+    if results.loose_errors.lines() and set(results.statuses.values()) <= {"ok"}:
+        return None  # a retry would find nothing to do
     if results.problems.is_checkout_stale:
         return again("Next, after updating this checkout", "check")
     if results.waves.status.needs_apply or results.problems.needs_apply:

@@ -92,7 +92,7 @@ class Problems:
         """The names of the tasks that a failure or a cancel left out, by target and key."""
         self._last_begun: dict[str, str] = {}  # the task that failed or was interrupted, by target
         self.hides_output = False
-        self.needs_apply = False  # a retry was refused
+        self.needs_apply = False  # a retry was refused, or may have no task to run
         self.is_checkout_stale = False
 
     def all(self) -> list[Problem]:
@@ -142,6 +142,7 @@ class Problems:
             case TargetOpCancelled() if event.survivors:
                 self._add(Kind.SURVIVED, event, f"pid {', '.join(map(str, event.survivors))}")
             case TargetFinished(status="failed" | "refused" | "unreachable"):
+                self.needs_apply |= event.reason == Reason.WARNING_AS_ERROR
                 if self.kinds_of(event.target).issubset(NOTICES):
                     is_review = event.reason == Reason.NOT_AS_REVIEWED
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.FAILED

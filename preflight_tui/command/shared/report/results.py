@@ -16,6 +16,7 @@ from preflight_tui.command.shared.report.problems import Kind, Problems
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.script_run import is_script
 from preflight_tui.views.uploads import Uploads
+from preflight_tui.views.warnings import LooseErrors
 from preflight_tui.views.waves import Waves
 
 UP_TO_DATE = "up to date"
@@ -38,6 +39,7 @@ class Results:
         self.in_full = in_full
         self.differences = Differences(all_diffs=in_full)
         self.problems = Problems(self.differences, fail_lines)
+        self.loose_errors = LooseErrors()
         self.waves = Waves()
         self.uploads = Uploads()
         self.run = RunStarted(mode="apply", playbook="", path="", targets=[], version="")
@@ -53,6 +55,7 @@ class Results:
     def __call__(self, event: Event) -> None:
         self.differences.update(event)
         self.problems(event)
+        self.loose_errors(event)
         self.waves.update(event)
         match event:
             case TaskFinished(reason=Reason.TAG_FILTERED):

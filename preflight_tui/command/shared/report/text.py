@@ -14,7 +14,7 @@ from preflight_tui.command.shared.report.results import UP_TO_DATE, Results
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain, plain_lines, plain_output
-from preflight_tui.views.warnings import RunWarning
+from preflight_tui.views.warnings import RunWarning, folded
 from preflight_tui.views.wording import pluralize
 
 _MAX_CAUSES = 4  # of one problem
@@ -38,10 +38,12 @@ def report_lines(
     for_review = results.is_check and invocation is not None and invocation.review_file is not None
     changes = ChangeText(results.differences, layout, for_review=for_review)
     shows_output = bool(width) and not results.is_command
-    trouble = [line for warning in warnings for line in warning_lines(warning, layout)]
+    trouble = [line for warning in folded(warnings) for line in warning_lines(warning, layout)]
     for problem in results.problems.all():
         trouble += problem_lines(problem, layout, shows_output=shows_output)
         trouble += _left_out(problem, results, layout)
+    for error in results.loose_errors.lines():
+        trouble += layout.wrap(f"! {plain(error)}", "failed", indent="")
     if names := results.waves.still_unhealthy:
         heading = [("! A health check already failed at the start on", "warning")]
         trouble += layout.heading(heading, names, _MAX_NAMES)

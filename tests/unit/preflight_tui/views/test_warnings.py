@@ -1,4 +1,20 @@
-from preflight.events import Diagnostic, PluginWarning
+import io
+
+import pytest
+
+from preflight.errors import Problem
+from preflight.events import (
+    Counts,
+    Diagnostic,
+    PluginWarning,
+    RunFinished,
+    RunStarted,
+    TargetCounts,
+    TargetFinished,
+)
+from preflight.warnings import Warn, WarningPolicy
+from preflight_tui.command.shared.event_text import TextView
+from preflight_tui.command.shared.junit import junit_sink
 from preflight_tui.views.warnings import Warnings
 
 
@@ -15,7 +31,7 @@ def warning(target, text, task=""):
 
 def test_targets_share_a_warning_that_names_them():
     events = [warning(name, f"cannot save {name}.json") for name in ("a", "b", "a")]
-    assert described(*events) == ["a, b: cannot save a.json"]
+    assert described(*events) == ["a, b: for example on a: cannot save a.json"]
 
 
 def test_target_may_be_named_like_a_word_of_the_warning():
@@ -32,3 +48,42 @@ def test_plugin_warnings_count_but_other_levels_do_not():
     plugin = PluginWarning(target="a", plugin="p", kind="slow_start", detail="3 s")
     others = [Diagnostic(level="info", summary="x"), Diagnostic(level="error", summary="y")]
     assert described(plugin, *others) == ["a: plugin p slow_start: 3 s"]
+
+
+def play(sink, *events):
+    sink(RunStarted(mode="apply", playbook="p", path="p.yml", targets=["a"], version="1"))
+    for event in (*events, TargetFinished(target="a", status="ok", counts=Counts())):
+        sink(event)
+    counts = {"tasks": Counts(), "targets": TargetCounts(ok=1)}
+    sink(RunFinished(status="failed", exit_code=1, elapsed_ms=1, **counts))
+
+
+def text_of(*events, **options):
+    lines = []
+    play(TextView(lines.append, **options), *events)
+    return "\n".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("count", "verbose", "shown"), [(3, False, 3), (4, False, 1), (4, True, 4)]
+)
+def test_more_than_three_of_one_name_and_task_are_folded(count, verbose, shown):
+    fields = {"level": "warning", "target": "a", "task": "t", "code": "from_script"}
+    text = text_of(
+        *(Diagnostic(summary=f"lamp {n}", **fields) for n in range(count)), verbose=verbose
+    )
+    assert (text.count("lamp "), "and 3 more" in text) == (shown, shown == 1)
+
+
+def test_error_of_no_target_is_in_the_report_the_quiet_output_and_junit():
+    error = Diagnostic(level="error", code="state_not_kept", summary="disk full")
+    assert "! disk full" in text_of(error)
+    assert "retry" not in text_of(error)
+    assert "error  disk full" in text_of(error, quiet=True)
+    play(junit_sink(out := io.StringIO()), error)
+    assert '<error type="warning_as_error" message="disk full"' in out.getvalue()
+
+
+def test_warnings_about_a_playbook_come_in_line_order():
+    found = [Warn.MISREAD_VALUE.about(Problem("odd", file="p.yml", line=n)) for n in (9, 2)]
+    assert [each.line for each in WarningPolicy().sift(found)] == [2, 9]
