@@ -14,7 +14,7 @@ from preflight_tui.command.shared.flags import (
     add_warning_flag,
 )
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json
+from preflight_tui.command.shared.printing import print_json, show_warning
 from preflight_tui.views.sanitize import one_line, plain
 
 _MAX_MODULE_WIDTH = 40  # a longer action name does not widen the column
@@ -34,7 +34,7 @@ def run(args: Namespace) -> int:
         print_json([_to_json(plan) for plan in prepared.plans])
         return 0
     for warning in prepared.warning_policy.visible(prepared.warnings()):
-        print_error(f"warning: {plain(warning.labelled)}")
+        show_warning(warning)
     for line in prepared.playbook.description.splitlines():
         print(plain(line))
     targets_by_lines: dict[tuple[str, ...], list[str]] = {}

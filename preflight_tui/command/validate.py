@@ -21,7 +21,7 @@ from preflight_tui.command.shared.flags import (
     add_warning_flag,
 )
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json, print_line
+from preflight_tui.command.shared.printing import print_json, print_line, show_warning
 from preflight_tui.views.wording import pluralize
 
 _Result: TypeAlias = tuple[dict[str, object], list[NamedWarning]]
@@ -118,13 +118,12 @@ def _validate_playbook(args: Namespace) -> _Result:
 
 def _report(result: str, warnings: list[NamedWarning], args: Namespace) -> None:
     """Print a file's warnings and result. With ``--strict``, raise the warnings as errors."""
-    warnings = [with_name(warning) for warning in warnings]
     if args.strict and warnings:
-        raise ConfigError(warnings)
+        raise ConfigError([with_name(warning) for warning in warnings])
     if args.output == "json":
         return
     for warning in warnings:
-        print_error(f"warning: {warning}")
+        show_warning(warning)
         if args.output == "github":
-            print(annotation(warning, "warning"))
+            print(annotation(with_name(warning), "warning"))
     print_line(f"{result}; {pluralize(len(warnings), 'warning')}" if warnings else result)

@@ -8,8 +8,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import Project, find_project, no_inventory_message, select
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
-from preflight_tui.views.sanitize import plain
+from preflight_tui.command.shared.printing import print_records, show_warning
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -38,5 +37,5 @@ def project_with_inventory() -> Project:
     if not project.has_inventory:
         raise ConfigError(no_inventory_message(project))
     for warning in project.warning_policy.visible(project.warnings):
-        print_error(f"warning: {plain(warning.labelled)}")
+        show_warning(warning)
     return project

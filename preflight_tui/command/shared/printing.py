@@ -88,7 +88,12 @@ def print_error(message: str) -> None:
 def print_warning(policy: WarningPolicy, warning: NamedWarning) -> None:
     """Print a warning outside a run. Raises :class:`ConfigError` if it is set to ``error``."""
     if policy.sift([warning]):
-        print_error(f"warning: {warning.labelled}")
+        show_warning(warning)
+
+
+def show_warning(warning: NamedWarning) -> None:
+    """Print a warning to which the policy has been applied."""
+    print_error(f"warning: {warning.labelled}")
 
 
 def _fit(names: Sequence[str], rows: Sequence[Sequence[str]], max_width: int) -> list[list[str]]:
