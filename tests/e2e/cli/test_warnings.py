@@ -54,7 +54,7 @@ def test_validate_fails_on_warnings_only_if_strict(project):
     lenient = preflight(project, "validate", "site.yml")
     assert (lenient.code, lenient.out.endswith("; 2 warnings\n")) == (0, True)
     strict = preflight(project, "validate", "--strict", "site.yml", "clean.yml")
-    assert (strict.code, strict.err) == (2, lenient.err)
+    assert (strict.code, strict.err) == (2, lenient.err.replace("warning: ", ""))
     assert ("site.yml: ok" in strict.out, "clean.yml: ok" in strict.out) == (False, True)
     report = preflight(project, "validate", "--strict", "site.yml", "--output", "json").out
     assert [error["line"] for error in json.loads(report)["errors"]] == [2, 3]
