@@ -10,7 +10,7 @@ from preflight.errors import Problem
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
-from preflight_tui.command.shared.printing import print_error, print_json
+from preflight_tui.command.shared.printing import print_error, print_json, show_warning
 
 
 def report_problems(
@@ -38,8 +38,8 @@ def report_problems(
         print(not_checked_report([str(problem) for problem in problems]))
     for problem in problems:
         print_error(str(problem))
-    for warning in labelled:
-        print_error(f"warning: {warning}")
+    for warning in warnings:
+        show_warning(warning)
 
 
 def problem_json(problem: Problem) -> dict[str, object]:

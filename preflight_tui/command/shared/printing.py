@@ -12,6 +12,7 @@ from typing import cast
 
 import msgspec
 
+from preflight.errors import Problem
 from preflight.events import to_json
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning, WarningPolicy
@@ -91,9 +92,9 @@ def print_warning(policy: WarningPolicy, warning: NamedWarning) -> None:
         show_warning(warning)
 
 
-def show_warning(warning: NamedWarning) -> None:
+def show_warning(warning: Problem) -> None:
     """Print a warning to which the policy has been applied."""
-    print_error(f"warning: {warning.labelled}")
+    print_error(f"warning: {warning.labelled if isinstance(warning, NamedWarning) else warning}")
 
 
 def _fit(names: Sequence[str], rows: Sequence[Sequence[str]], max_width: int) -> list[list[str]]:
