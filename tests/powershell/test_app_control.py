@@ -192,11 +192,12 @@ def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
         launcher(add_app(tmp_path / "brief"), json.dumps(ending)),
     ):
         output = pwsh(
-            "app stop declared; 'declared', 'manual', 'brief', 'show' | % { app health $_ };"
+            "app stop declared; app restart declared;"
+            "'declared', 'manual', 'brief', 'show' | % { app health $_ };"
             "Set-Content changed ''; app health show; Set-Content changed new; app health show"
         )
-    _, declared, manual, brief, before, during_write, after = output.splitlines()
-    assert declared == "declared is stopped, as the playbook says"
+    _, restarted, declared, manual, brief, before, during_write, after = output.splitlines()
+    assert restarted == declared == "declared is stopped, as the playbook says"
     assert manual == "manual is stopped: start it with 'preflight-app start manual'"
     assert brief.startswith("brief keeps ending: it exited with 0 after 2 s, 3 times in a row: see")
     for line in (before, during_write):

@@ -140,6 +140,7 @@ class Warn(StrEnum):
     APP_COMMAND_MISSING = auto()
     APP_EDITS_SAVED = auto()
     APP_EXCLUDED_FILES_STAY = auto()
+    APP_EXIT_CODE_LOST = auto()
     APP_KILLED = auto()
     APP_LINK_LEAVES_BUILD = auto()
     APP_OTHER_COPY = auto()

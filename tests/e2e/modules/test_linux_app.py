@@ -623,6 +623,33 @@ def test_program_may_open_and_close_windows_of_its_children(exhibit, prefix):
     exhibit.wait_for_status("healthy", 0)
 
 
+def test_script_that_kills_its_process_group_spares_the_launcher(exhibit):
+    exhibit.build("1", start=b'#!/bin/bash\ntrap "kill 0" EXIT\nsh ./app\n')
+    exhibit.deploy()
+    os.kill(exhibit.has_run("1"), signal.SIGKILL)
+    exhibit.has_run("1 1")
+
+
+def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh\nsh ./app 2>&1 | tee -a app.log\n")
+    assert "[app_exit_code_lost]" in exhibit.deploy(state="stopped")
+    assert exhibit.control("restart", "show") == (0, "show is stopped, as the playbook says\n")
+    assert exhibit.starts() == []
+
+
+def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
+    exhibit.build("1", scores=b"0")
+    exhibit.deploy()
+    running = exhibit.has_run("1")
+    (exhibit.dest / "scores").write_text("14")
+    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: error}"})
+    assert "app_edits_saved" in exhibit.deploy(code=1)
+    assert ((exhibit.dest / "scores").read_text(), exhibit.running()) == ("14", [running])
+    exhibit.create({"preflight.yml": "{}"})
+    exhibit.deploy()
+    assert (exhibit.dest / "scores").read_text() == "0"
+
+
 SERVER = b"""
 const version = require("fs").readFileSync("version");
 require("http").createServer((_, reply) => reply.end(version)).listen(process.argv[2], "127.0.0.1");

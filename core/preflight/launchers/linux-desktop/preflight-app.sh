@@ -344,7 +344,7 @@ follow_probe() {
     esac
   fi
   has_lasted "$probe_tried" $TRY_S || return
-  prlimit --locks="$(mark probe):" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
+  setsid prlimit --locks="$(mark probe):" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
   probe_pid=$! probe_tried=$now
 }
 
@@ -589,7 +589,8 @@ run_once() {
   log "starting $program"
   read_clock
   started=$now awaited=''
-  prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
+  # In our process group, a script that cleans up with "kill 0" would end the launcher too.
+  setsid prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
   command_pid=$!
   watch_app
   lasted=$((now - started))
@@ -1045,8 +1046,11 @@ start() {
   describe
 }
 
+print_declared_stop() { grep -qsx declared "$app/stopped" && echo "$name is stopped, as the playbook says"; }
+
 # next/ may hold the settings for a build that has not arrived, so keep the current ones.
 restart() {
+  print_declared_stop && return
   [ ! -e "$app/stopped" ] || die "$(describe)"
   [ -e "$app/settings" ] || die "$name has not been started"
   refuse_if_paused
@@ -1062,7 +1066,7 @@ is_started() {
 }
 
 health() {
-  if grep -qsx declared "$app/stopped"; then echo "$name is stopped, as the playbook says"
+  if print_declared_stop; then return
   elif find_account; then as_account own-health
   else die "$name has not been started"
   fi

@@ -1331,6 +1331,7 @@ function Start-App {
 
 # next\ may hold the settings for a build that has not arrived, so keep the current ones.
 function Restart-App {
+    if ((Read-File 'stopped') -eq 'declared') { return "$Name is stopped, as the playbook says" }
     if (Test-File 'stopped') { throw (Get-Description) }
     if (-not (Test-File 'settings.json')) { throw "$Name has not been started" }
     Assert-NotPaused

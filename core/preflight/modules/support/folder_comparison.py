@@ -161,16 +161,20 @@ async def inspect_folder(
     found = await compare(goal, dest, permissions, installed, ctx)
     await _check_source(found, ctx)
     if installed:
+        items = goal.select(dest)
+        of_others = managed_by_others(goal, items, dest, ctx) if installed.is_empty else set[str]()
         for warning in build_warnings(
-            goal, dest, goal.select(dest), installed, found.plan, permissions.owner
+            goal, dest, items, installed, found.plan, permissions.owner, of_others
         ):
             ctx.warn(warning)
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
-    if goal.app and ctx.dry_run and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
+    # A build warns before its apply too, so that the user can make that an error.
+    warns_early = goal.app and (ctx.dry_run or goal.build)
+    if warns_early and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
-        ctx.warn(saving_warning("would move", edits, saving))
+        ctx.warn(saving_warning("would move" if ctx.dry_run else "move", edits, saving))
     if goal.delete:
         for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
             ctx.warn(warning)

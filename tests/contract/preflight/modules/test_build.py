@@ -298,6 +298,20 @@ async def test_file_that_a_task_sets_beats_the_default_in_the_build(
     assert [*files_in(app.saved).values()] == [b"own\n"]
 
 
+async def test_first_deploy_does_not_warn_of_what_other_tasks_have_brought(app):
+    app.build({"settings": b"default"})
+    write_tree(app.folder, {"films/a": b"1"})
+    tasks = [
+        {"sync": {"src": "films", "dest": f"{app.dest}/films", "delete": True}},
+        {"file": {"dest": f"{app.dest}/settings", "content": "own"}},
+        {"sync": {**app.task, "src": "build", "build": True}},
+    ]
+    events = []
+    await run_tasks(LocalTarget("here"), app.folder, *tasks, sink=events.append)
+    assert files_in(app.dest).keys() == {"start", "settings", "films/a"}
+    assert [event for event in events if getattr(event, "code", "")] == []
+
+
 async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):
     app.build({"films/a": b"1", "settings": b"1", "old": b""})
     await app.deploy()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 
 from preflight.modules.support.apps.manifest import Manifest
 from preflight.modules.support.apps.saved import Saving
@@ -24,10 +24,19 @@ def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> NamedWarn
 
 
 def build_warnings(
-    goal: Goal, dest: Tree, items: Items, installed: Manifest, plan: SyncPlan, owner: str | None
+    goal: Goal,
+    dest: Tree,
+    items: Items,
+    installed: Manifest,
+    plan: SyncPlan,
+    owner: str | None,
+    of_others: Set[str],
 ) -> Iterator[NamedWarning]:
-    """Yield what is worth saying once: a later apply does not repeat it."""
-    if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items)):
+    """Yield what is worth saying once: a later apply does not repeat it.
+
+    ``of_others`` are the entries that the playbook's other tasks manage.
+    """
+    if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items, of_others)):
         yield Warn.APP_UNKNOWN_FILES.saying(
             f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
@@ -54,7 +63,7 @@ def build_warnings(
         )
 
 
-def _unknown_in_copy(goal: Goal, dest: Tree, items: Items) -> list[str]:
+def _unknown_in_copy(goal: Goal, dest: Tree, items: Items, of_others: Set[str]) -> list[str]:
     """A folder with none of the build's files is no copy of it: other tasks have come first."""
     entries = without_excluded(dest.entries, goal.spared)
     if not any(entry.kind == "file" and name in items for name, entry in entries.items()):
@@ -63,7 +72,7 @@ def _unknown_in_copy(goal: Goal, dest: Tree, items: Items) -> list[str]:
     return [
         f"{name}/" if entry.kind == "directory" else name
         for name, entry in entries.items()
-        if name not in items and parent_of(name) in folders
+        if name not in items and name not in of_others and parent_of(name) in folders
     ]
 
 

@@ -204,6 +204,12 @@ tasks:
               "unnoticed: drop the loop and end with 'exec PROGRAM', as the launcher restarts it; a playlist may ignore this" >&2
           fi
 
+          pipeline='[^|]\|&? *(tee|ts|logger)\b'
+          if [ "$DUE" = true ] && lines | tail -n 1 | grep -qE "$pipeline" && ! lines | grep -q pipefail; then
+            echo "preflight-warning: app_exit_code_lost: $PROGRAM ends with a pipe, so a crash of its program looks like a" \
+              "normal end: drop the pipe and end with 'exec PROGRAM', as the launcher keeps a log" >&2
+          fi
+
           # A shell gives a background job /dev/null to read. The command has it open for writing too.
           is_background_job() {
             [ "/proc/$1/fd/0" -ef /dev/null ] && grep -qs '^flags:.*0$' "/proc/$1/fdinfo/0" &&
