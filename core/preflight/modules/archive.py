@@ -13,21 +13,22 @@
 Each run compares the folder with the archive, and restores what is missing or changed. Other files
 stay, unless you set `delete`. All files are verified before the first is moved into place.
 
-A check is slow if `dest` holds many other files. Give each archive its own folder, or set
-`creates`.
+The comparison is slow if `dest` holds many files that are not from the archive. To avoid that, give
+each archive its own folder, or set `creates` to skip the comparison.
 
 ## Differences from tar and unzip
 
 Nothing is ever written outside `dest`. The whole archive is refused if a path in it is absolute,
-contains `..`, or leads through a link. You must exclude all device files, and any link that may
-point outside `dest`. On Windows, exclude all symbolic links.
+contains `..`, or leads through a link. If the archive has device files, or links that may point
+outside `dest`, you must list them in `exclude`. For a Windows target, list all symbolic links
+there.
 
 - Without `delete`, the task never replaces one kind of entry with another, such as a folder with a
   file.
 - The task fails if `strip_components` gives two files the same name, or if nothing is left to
   unpack.
 - New entries get their mode from the archive, but only their owner may write to them. The setuid
-  and setgid bits are dropped. Existing files follow [`sync`](sync.md#permissions).
+  and setgid bits are dropped. For existing files, the [rules of `sync`](sync.md#permissions) apply.
 - Hard links become copies. Owners and modification times are not copied.
 - Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
 
@@ -37,15 +38,15 @@ Names must be [legal on the target](../transfers.md#sources-and-names). In a tar
 UTF-8.
 
 If letters such as `ä` come out wrong, set `encoding`. Windows Explorer stores names in a character
-set (code page) that depends on its language. Without `encoding`, the task assumes code page 437 for
-such names, and warns.
+set (code page) that depends on its language. Without `encoding`, the task reads the names in
+Explorer's zip files as code page 437, and warns.
 
 ## Archives on the target
 
 On a slow connection, prefer `src`. With `remote_src`, your computer must first fetch the archive to
-see what it contains. That happens once for each version, even in a `check`. The target then unpacks
-the archive. If it cannot, as with a tar file on Windows, your computer unpacks the archive and
-sends the files.
+see what it contains. It fetches each version of the archive once, even in a dry run. The target
+then unpacks the archive. If the target cannot unpack it, as with a tar file on Windows, your
+computer does so and sends the files.
 
 ## Limits
 
@@ -174,7 +175,7 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     dest: Path_
     """The folder on the target. It is created if it is missing."""
     src: ControllerPath | None = None
-    """An archive on the controller. It is unpacked there, and only what is new is sent."""
+    """An archive on the controller. The controller unpacks it, and sends only what is new."""
     remote_src: Path_ | None = None
     """An archive on the target, instead of `src`."""
     strip_components: Annotated[int, Meta(ge=0)] = 0

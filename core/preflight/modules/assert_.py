@@ -16,9 +16,9 @@ The task changes nothing, so it also runs in a dry run and needs no approval in 
 
 ## In a dry run
 
-A condition can depend on earlier tasks' changes, which `check` does not make. So while such
-changes are pending, a false condition on a `register` result, such as `films.isdir`, is shown as
-`waits` instead of `failed`.
+A dry run makes no changes, so a condition may be false only because an earlier task has not done
+its work yet. Suppose that an earlier task would change something, and a condition on a `register`
+result, such as `films.isdir`, is false. The dry run then shows `waits` instead of `failed`.
 """
 
 from __future__ import annotations

@@ -17,28 +17,29 @@ comment, its line is replaced.
 The task never writes a line that sshd rejects. It refuses bad options, damaged keys, certificates,
 RSA keys under 1024 bits, and two keys on one line.
 
-`exclusive` is refused if it would leave the account without a working key. Do not use `exclusive`
-in a loop over keys. Each item would remove the previous key, so the task refuses. List all keys
-under `key` instead.
+`exclusive` is refused if it would leave the account without a working key. It is also refused in a
+loop over keys, because each item would remove the key of the item before. List all keys under `key`
+instead.
 
-A valid key can still be rejected, because the task does not read sshd's configuration or test the
-key's `from` option. For example, with `UsePAM no`, sshd rejects a new account that has no password
-yet.
+sshd may refuse a login even with a valid key. The task cannot foresee that, because it does not
+read sshd's configuration or test the key's `from` option. For example, with `UsePAM no`, sshd
+rejects a new account that has no password yet.
 
 ## On POSIX
 
 The keys go into `~/.ssh/authorized_keys`, which may hold 64 KiB. The account owns the folder and
 the file, with the modes `0700` and `0600`. The task fails if the folder or the file is a symbolic
-link, because the account could point that link at someone else's file. A link that appears while
-the task runs is not followed either.
+link, because the account could point that link at someone else's file. Even if the account creates
+such a link while the task runs, the task does not follow it.
 
 If you set `path`, links are followed. A task that runs as root should therefore use `path` only in
-folders whose owner you trust. A bind-mounted key file needs `path`.
+folders whose owner you trust. If the key file is a bind mount, you must name it in `path`.
 
 ## On Windows
 
-The file is in the account's profile, which exists after the first sign-in. Only SYSTEM,
-Administrators and the account get access. A domain account needs `path`.
+The key file is in the account's profile folder, which exists after the first sign-in. Only SYSTEM,
+Administrators and the account get access to the file. For a domain account, you must name the key
+file in `path`.
 
 All administrators share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key there opens
 all their accounts. To use `exclusive` on that file, you must name it in `path`.

@@ -16,18 +16,19 @@ target needs cron and its `crontab` program.
 
 ## Jobs
 
-Each job is marked with the comment `# preflight: NAME`. If the crontab already has the same line,
-or a job of that name from Ansible, the task takes it over instead of adding a second one. It also
-restores a job that someone has commented out.
+Each job is marked with the comment `# preflight: NAME`. The crontab may already have an unmarked
+line with your schedule and command, or a job that Ansible created under your `name`. The task then
+takes that job over, instead of adding a second one. If someone has commented out the task's job,
+the task restores it.
 
-`job` runs with a short `PATH`, so write full paths such as `/usr/local/bin/fetch-films`. Its shell
-is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`.
-The task escapes `%`, which cron treats specially.
+`job` runs with a short `PATH`, so write full paths such as `/usr/local/bin/fetch-films`. The job's
+shell is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`. Write `%` as you
+would in a shell: cron treats it specially, but the task escapes it for you.
 
 If `schedule` has both a day of the month and a weekday, cron runs the job when *either* matches.
 So `0 3 1 * mon` means the first of the month, and every Monday.
 
-A range cannot span midnight, so write the night as `22-23,0-6`.
+A range of hours cannot span midnight, so write `22-23,0-6` instead of `22-6`.
 
 ## Variables
 
@@ -36,8 +37,8 @@ the crontab, and an existing variable is changed in place. cron does not expand 
 
 ## Files in /etc/cron.d
 
-These files need root. A new file gets the mode `0644`, and any file with a secret gets `0600`. A
-file is deleted when its last line is removed.
+A task that sets `file` needs root. A new file gets the mode `0644`, and any file with a secret gets
+`0600`. A file is deleted when its last line is removed.
 
 The task fails if the file is a link. It also fails if anyone but root can write to the file,
 because cron would ignore it.

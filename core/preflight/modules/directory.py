@@ -10,12 +10,13 @@
 ## Parents
 
 Missing parent folders are created. They normally belong to the account that runs the task, like
-`/srv/media` in the example. But if the existing folder above them already belongs to the task's
-`owner`, they get the task's `owner` and `group` too.
+`/srv/media` in the example. There is one exception: if the nearest existing folder belongs to the
+task's `owner`, the new parents get the task's `owner` and `group`. So if `/srv` belonged to
+`kiosk`, `/srv/media` would too.
 
 If a task with root rights creates something in an account's home, that account becomes the owner,
-so that its programs can use it. The check shows that owner, if the account already exists. For a
-file that the account must not edit, set `owner: root`.
+so that its programs can use it. A dry run shows who will be the owner, provided that the account
+already exists. For a file that the account must not edit, set `owner: root`.
 
 The account does not become the owner in these cases:
 

@@ -12,18 +12,19 @@
 ```
 
 The file appears at `dest` only when it is complete. Give a `checksum` if you can. Without a
-checksum, a file that is already at `dest` is kept, whatever it contains. A review also needs the
-checksum to vouch for the content.
+checksum, a file that is already at `dest` is kept, whatever it contains. A
+[review](../../guides/review.md) can vouch for the file's content only if the task has a checksum.
 
-A dry run does not contact the server. A [bundle](../../guides/bundles.md) downloads when it is
-applied, so use `file` for a target without a network.
+A dry run does not contact the server. A [bundle](../../guides/bundles.md) does not contain the
+file, but downloads it when the bundle is applied. So for a target without a network, use the module
+[file](file.md) instead.
 
 ## Which machine downloads
 
 By default, the target fetches the file. A POSIX target needs `curl` for that. With
 `via: controller`, the controller fetches it and uploads it. The progress display and
-`--bandwidth-limit` apply to this upload, but not to downloads. Targets that need the file at the
-same time share the controller's download.
+`--bandwidth-limit` apply only to that upload, never to a download from the server. If several
+targets need the file at the same time, the controller downloads it once for all of them.
 
 The downloading machine verifies the server's certificate against its own list of trusted
 authorities.
@@ -51,8 +52,8 @@ are refused.
 ## Interruptions
 
 An interrupted download resumes only if the task has a `checksum`. The task keeps trying as long as
-each attempt brings more data. With `via: target`, the next run can continue the download too. If
-the file does not fit on the disk, the task fails and removes the partial data.
+each attempt brings more data. If the task gives up and has `via: target`, the next run can continue
+the download. If the file does not fit on the disk, the task fails and removes the partial data.
 """
 
 from __future__ import annotations

@@ -15,8 +15,8 @@ them, an existing file keeps its content, and a missing one is created empty.
 ## Permissions
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
-or 0755 if its source is executable. Set a `mode` if the source is private or
-[holds a secret](../secrets.md#files-with-a-secret-in-them).
+or 0755 if its source is executable. Every account can read such a file, so set a `mode` if the
+source is private or [holds a secret](../secrets.md#files-with-a-secret-in-them).
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions) too. That does not happen if the task has a `mode`.
@@ -24,8 +24,8 @@ If you run `chmod +x` on the source of a `#!` script or a Linux program, the nex
 Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
 them, include them in `mode`.
 
-A new file [in a home](directory.md#parents) belongs to that home's account, as the check shows. Set
-`owner: root` if that account must not edit it.
+A new file [in a home](directory.md#parents) belongs to that home's account. A dry run shows who
+will be the owner. Set `owner: root` if that account must not edit it.
 
 ## Validating new content
 
@@ -34,8 +34,9 @@ target, without a shell. If the command does not exit with 0, the task fails and
 output, and the old file stays. A dry run does not validate.
 
 `%s` stands for a temporary copy of the new file, in a hidden folder beside `dest`. The copy already
-has its final name, mode and owner. If it refers to other files by relative paths, the command will
-not find them. With `sh -c`, pass `%s` as a separate argument, not inside the script.
+has its final name, mode and owner. Because the copy is in another folder, the command will not find
+files that the copy names by relative paths. If your command is `sh -c`, pass `%s` as a separate
+argument, as in `[sh, -c, 'test -s "$1"', sh, "%s"]`. Do not put `%s` inside the script.
 """
 
 from __future__ import annotations

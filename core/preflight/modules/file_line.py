@@ -25,23 +25,23 @@ If several lines match, the last one is replaced, unless you set `match`.
 If `like` finds only a line that is commented out with `#` or `;`, that
 line is replaced.
 
-Your new line may not match the pattern itself, as with `like: port=*` and `line: listen=80`. If
-only the last `port=` line were replaced, the next run would find another one. So in this case, all
-matching lines except comments are replaced at once.
+Sometimes the new line does not match the pattern, as with `like: port=*` and `line: listen=80`. The
+task then replaces all `port=` lines at once, and leaves comments alone. Otherwise each run would
+find one more line to replace.
 
-With `after` or `before`, the task looks
-[near that place](../../internals/mechanics.md#where-file_line-looks) first. If the only match is
-elsewhere in the file, the task changes that line and warns you.
+If you set `after` or `before`, the task first looks for the old line
+[near the place that you named](../../internals/mechanics.md#where-file_line-looks). If the only
+match is elsewhere in the file, the task changes that line and warns you.
 
 ## Sections
 
 To edit only one section of an INI file, give its heading, as in `after: "[all]"`. The `*` in
 LightDM's heading `[Seat:*]` is never treated as a wildcard.
 
-In sshd's configuration, the lines below `Match` apply only to some logins. So the task prefers a
-line above the first `Match`. To edit inside a block, name its heading, as in
-`after: Match User kiosk`. If you indent your `line`, or set the param `match`, the task treats all
-lines of the file alike.
+In sshd's configuration, the lines below a `Match` line apply only to some logins. So the task first
+looks for the old line above the first `Match`. To edit below a `Match` line, name that line, as in
+`after: Match User kiosk`. To turn off this special handling of sshd's file, indent your `line`, or
+set the param `match`.
 
 ## Blocks
 
@@ -58,9 +58,11 @@ backslash. `\1` is the first group, even if a digit follows it. Groups work only
 `\1` in `line` is refused. Unlike in sed:
 
 - `&` is plain text, and `\g<0>` is the whole match.
-- A match can span lines, because `\s` and `[^…]` match a line break. You then get a warning, unless
-  `\n` or `(?s)` in the pattern shows that you meant it.
-- A replacement is refused if every run would change the file again, as with `a` to `aa`.
+- A match can span lines, because `\s` and `[^…]` match a line break. If a match does span lines,
+  you get a warning. A pattern that contains `\n` or `(?s)` is meant to span lines, and gets no
+  warning.
+- A replacement is refused if every run would change the file again, as with `regex: a` and
+  `replace: aa`.
 
 ## Files
 
@@ -164,8 +166,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """A pattern for the line to replace. `*` matches any text, and a space matches any spaces and
     tabs."""
     after: _Pattern | None = None
-    """Inserts a new line or block after the last line that matches this pattern, and fails if none
-    does. Wildcards work as in `like`."""
+    """Inserts a new line or block after the last line that matches this pattern. Unlike in Ansible,
+    the task fails if no line matches. Wildcards work as in `like`."""
     before: _Pattern | None = None
     """Use this instead of `after` to insert before the match."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
@@ -177,15 +179,15 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     marker: _Pattern | None = None
     """The marker of the block. The default is `# {mark} PREFLIGHT BLOCK`."""
     match: Literal["first", "last", "all"] | None = None
-    """Which matching lines are replaced. The default is the last. If an `after` or `before` pattern
-    matches several lines, `match: first` picks the first of those too."""
+    """Which lines are replaced if several match. The default is `last`. `first` also applies to
+    `after` and `before`: the task then uses the first line that matches their pattern."""
     validate: list[str] | None = None
     """A command that must [accept the new content](file.md#validating-new-content) first."""
     show_diff: bool | None = None
     """Shows or hides the content in the diff, as for [file](file.md)."""
     create: bool | None = None
-    """Whether a missing file is created, or fails the task. By default it is created.
-    `replace` needs an existing file."""
+    """Unlike in Ansible, a missing file is created by default. With `false`, a missing file fails
+    the task. `replace` always needs an existing file."""
 
     def __post_init__(self) -> None:
         specified = {name for name in self.__struct_fields__ if getattr(self, name) is not None}

@@ -10,12 +10,14 @@ that, unless you write `ports: any`.
 
 ## On Linux
 
-The task describes the whole rule, so a param that you leave out returns to its default. `block`
-wins over `allow`.
+The task describes the whole rule. If you remove a param from the task, that setting of the rule
+returns to its default. If a `block` rule and an `allow` rule match the same traffic, the traffic is
+blocked.
 
-The task refuses a change that could lock out your SSH connection. It cannot protect a VPN or tunnel
-that carries the connection. If you work at the machine's own keyboard, the task refuses to lock out
-anyone who is connected by SSH.
+The task refuses a change that could lock out your SSH connection. If you connect through a VPN or
+tunnel, take care: the task does not notice a change that would block the VPN or tunnel itself. If
+you run preflight at the machine's own keyboard, the task refuses to lock out anyone who is
+connected by SSH.
 
 The module uses firewalld if that is running, and otherwise ufw.
 
@@ -23,24 +25,24 @@ The module uses firewalld if that is running, and otherwise ufw.
 
 The module does not enable ufw or set its default policy.
 
-A rule has the comment `preflight: NAME`, and replaces any hand-made rule for the same traffic. Only
-the saved rules are compared, so a direct change with `iptables` goes unnoticed.
+A rule has the comment `preflight: NAME`, and replaces any hand-made rule for the same traffic. The
+task compares only ufw's saved rules, so a direct change with `iptables` goes unnoticed.
 
 ### firewalld
 
 Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
-later. A rule cannot have both `ports` and `remote_ports`. A change reloads firewalld, and warns if
-that affects unsaved rules.
+later. A rule cannot have both `ports` and `remote_ports`. After a change, the task reloads
+firewalld. You get a warning if the reload affects rules that were never saved permanently.
 
 ## On Windows
 
-If the rule exists, the task enables it and sets its `action`. Other settings change only if you
-give their params, so the table's defaults apply only to new rules. To clear `program`, remove the
-rule and create it again.
+If the rule exists, the task enables it and sets its `action`. The rule keeps every other setting
+whose param you leave out. So the defaults in the table above apply only to new rules. To clear
+`program`, remove the rule and create it again.
 
 If several rules have the same name, the task edits those that match its `direction`, `protocol` and
-`program`. If no rule matches, the task edits all rules of that name. `ensure: absent` always
-removes all rules of that name.
+`program`. If none of them matches, the task edits them all. `ensure: absent` always removes all
+rules of that name.
 """
 
 from __future__ import annotations

@@ -10,13 +10,13 @@
 The name applies at once, and is saved in `/etc/hostname`. If the new name is missing from
 `/etc/hosts`, the task adds or updates the line for `127.0.1.1`. Aliases on that line are kept.
 
-Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. The
-task prevents that with `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
+Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. To
+prevent that, the task writes `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
 
 ## On Windows
 
-The name applies after a [reboot](reboot.md). To rename a PC in a domain, log in with an account
-that may do so, since the task takes no other credentials.
+The name applies after a [reboot](reboot.md). To rename a PC in a domain, let preflight log in with
+an account that may rename computers in that domain. The task has no params for other credentials.
 """
 
 from __future__ import annotations

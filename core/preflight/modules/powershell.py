@@ -8,8 +8,9 @@
     stop_on_error: true
 ```
 
-The script runs on every apply, unless a check script or `creates` shows that it is not needed. The
-task fails if the script's last program fails. To ignore that, end with `exit 0`.
+The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
+not needed. If the script runs programs, such as an `.exe`, the task fails if the last of them
+fails. To ignore that program's exit code, end the script with `exit 0`.
 
 PowerShell treats whatever `{{ value }}` inserts as code. To keep the value as plain text, write
 `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
@@ -18,8 +19,9 @@ Windows runs the script in Windows PowerShell 5.1. Other targets need `pwsh`.
 
 ## Starting programs on Windows
 
-Give `Start-Process` the option `-Wait`, or its program may be killed when the connection closes. To
-keep a program running, use a [scheduled_task](scheduled_task.md).
+A program that you start with `Start-Process` may be killed when the connection closes. Add `-Wait`,
+so that the script waits for the program to finish. To keep a program running, use a
+[scheduled_task](scheduled_task.md).
 """
 
 from __future__ import annotations

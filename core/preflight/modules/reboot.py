@@ -8,11 +8,11 @@ r"""Restarts the target, and waits until it is back.
   reboot: {condition: always}
 ```
 
-By default, the task restarts the target only if its system asks for a restart, as after an update.
-To restart after a change of your own, write `condition: always`, as above.
+Unlike in Ansible, the task by default restarts the target only if its system asks for a restart, as
+after an update. To restart after a change of your own, write `condition: always`, as above.
 
-The task never restarts the controller. In a [bundle](../../guides/bundles.md#restarts), it asks you
-to restart.
+The task never restarts the controller. In a [bundle](../../guides/bundles.md#restarts), the task
+asks you to restart the machine yourself.
 
 ## On Linux
 
@@ -20,8 +20,8 @@ to restart.
 Debian system that does not create that file, the task may look for a newer kernel in `/boot`
 instead.
 
-If the system has no way to tell, the task is skipped, and says why. If `needs-restarting` or dnf
-reports an error, the task fails.
+If the system has no way to tell whether it needs a restart, the task is skipped, and says why. If
+`needs-restarting` or dnf reports an error, the task fails.
 
 ## On Windows
 

@@ -17,18 +17,17 @@ A blank screen always fails. That is a screen of any single colour, apart from a
 pointer.
 
 A browser's error page is not blank, but its content covers at most 3% of the screen. So use
-`min_content: 5%` for a page or film that fills the screen. If your exhibit shows only a logo or a
-line of text, it would fail that test too, so use `like` instead. A failure reports the measured
-value.
+`min_content: 5%` for a page or film that fills the screen. An exhibit that shows only a logo or a
+line of text would also stay below 5%, so test it with `like` instead. When the task fails, it
+reports the value that it measured.
 
 Players go black between clips, so the task fails only if every captured frame is bad. It stops
 capturing at the first good frame.
 
-`motion` needs to see the picture change three times, so that a player that freezes just after
-starting does not pass. The first change must come within `frames` captures. For slides that last 20
-seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout` ends the
-wait for three changes, a single change is enough to pass. You then get a warning, because a freeze
-cannot be ruled out.
+With `motion`, the picture must change three times. That catches a player that freezes just after
+starting. The first change must come within `frames` captures. For slides that last 20 seconds, use
+`frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout` runs out after only
+one or two changes, the task passes with a warning, because a freeze cannot be ruled out.
 
 ## Comparing with a picture
 
@@ -36,9 +35,10 @@ While the screen looks right, run [`preflight screenshot`](../../guides/fleet.md
 the picture from `.preflight/screenshots` to the playbook's folder, because the next screenshot
 replaces it.
 
-`like` compares only the layout and rough colours, and passes at a resemblance of 45%. It tolerates
-a pointer, a clock or a pressed button, but not another page or a moving logo. List a picture for
-each resolution, and for each page that a visitor may leave open. A new design needs a new picture.
+`like` compares only the layout and rough colours, and passes at a resemblance of 45%. A pointer, a
+clock or a pressed button does not fail the comparison. Another page or a moving logo does. List a
+picture for each resolution, and for each page that a visitor may leave open. A new design needs a
+new picture.
 
 ## What stays unseen
 
@@ -106,8 +106,8 @@ class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """The percentage of the screen that must differ from its most common colour."""
     like: ControllerPath | _Pictures | None = None
     """A PNG file on the controller that the screen must [resemble](#comparing-with-a-picture), or a
-    list of alternatives. It is looked up like the `src` of [file](file.md). Copy a picture out of
-    `.preflight/screenshots` first, since the next screenshot replaces it there."""
+    list of alternatives. It is looked up like the `src` of [file](file.md). Do not name a file in
+    `.preflight/screenshots`, because the next screenshot replaces it. Use a copy."""
     frames: _Frames = 3
     """How many frames to capture before giving up."""
     interval: Duration = "2s"

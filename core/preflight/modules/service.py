@@ -16,20 +16,21 @@
   service: {name: player, state: restarted}
 ```
 
-Stopping or disabling a service that does not exist changes nothing, and counts as `ok`.
+Unlike in Ansible, stopping or disabling a service that does not exist is no error. It changes
+nothing, and counts as `ok`.
 
 ## On Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
-shows the journal. It also fails if systemd skips the unit for a `Condition…=` line. A failed unit
-counts as stopped.
+shows the journal. It also fails if systemd skips the unit because a `Condition…=` line is not met.
+A unit in systemd's state `failed` counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
 `startup_type`. A unit of your own in `/etc/systemd/system` cannot be masked, because the mask would
-replace its file. Such a unit gets `systemctl disable` instead, and so do the instances of a
-template unit there.
+replace its file. For such a unit, the task runs `systemctl disable` instead. That includes an
+instance such as `player@1`, if its template `player@.service` is in that folder.
 
-- `restarted` runs a `oneshot` unit to its end, and fails if the unit does.
+- `restarted` runs a `oneshot` unit to its end, and fails if the unit fails.
 - With `user`, the task still needs root. The account must be signed in, or
   [allowed to run services without a login](../modules.md#tasks-without-a-module). The task waits up
   to five minutes for the account's own systemd to start.
@@ -38,12 +39,13 @@ template unit there.
 
 Follow each edit of a unit file with a `service` task. If the unit is running and its files have
 changed, the task reloads systemd and reports a change. A task for `backup.timer` also notices
-changes to `backup.service`. Socket and path units work in the same way.
+changes to `backup.service`. Likewise, a task for a socket or path unit notices changes to the
+service that the unit starts.
 
 - A service keeps its old process until it is `restarted`.
 - A timer uses its new schedule and command. If the new time has already passed today, the job waits
-  for its next turn. Do not run `systemctl daemon-reload` yourself before the task, because the job
-  may then start at once.
+  for its next turn. Do not run `systemctl daemon-reload` yourself before the task, because a job
+  whose new time has passed may then start at once.
 - A socket unit is [restarted](../../internals/mechanics.md#special-systemd-units), along with its
   running service.
 
@@ -52,8 +54,9 @@ changes to `backup.service`. Socket and path units work in the same way.
 `disabled` means the startup type Disabled, and `reloaded` is refused. `name` may also be the
 display name.
 
-With `execute`, a missing service is created, by default as `automatic`. A running service uses a
-new command only after it is `restarted`.
+If the service is missing and you set `execute`, the task creates it, by default with the startup
+type `automatic`. If you change `execute` or `arguments`, a running service uses the new command
+only after it is `restarted`.
 """
 
 from __future__ import annotations
@@ -316,7 +319,7 @@ class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     ensure: Literal["present", "absent"] = "present"
     """Windows only: `absent` stops and removes the service."""
     execute: str = ""
-    """Windows only: the program, which must be written as a service."""
+    """Windows only: the program. It must be built to run as a Windows service."""
     arguments: str | None = None
     """Windows only: the arguments of `execute`."""
     display_name: str = ""

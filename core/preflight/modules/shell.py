@@ -15,15 +15,17 @@ The command runs on every apply. To skip it when its work is already done, set `
 
 ## Scripts
 
-A `script` runs in `sh -e`, so it stops at the first command that fails. In `a && b` and `a | b`,
-only a failure of `b` stops it. Write `command || true` where a failure is fine. For
-Bash features such as `pipefail`, use `cmd: bash` with `args: [-eo, pipefail, -c, "a | b"]`.
+Unlike in Ansible, a `script` stops at the first command that fails, because it runs in `sh -e`. In
+`a && b` and `a | b`, a failure of `a` does not stop the script, but a failure of `b` does. Write
+`command || true` where a failure is fine. For Bash features such as `pipefail`, use `cmd: bash`
+with `args: [-eo, pipefail, -c, "a | b"]`.
 
 On many systems, `sh` is not Bash, and a `#!` line does not change the shell. For `[[ … ]]` or `&>`,
 write `cmd: bash` with `args: [-c, "…"]`.
 
-If `cd` fails in `cd FOLDER && command`, the following lines still run, in the wrong folder. Put
-`cd FOLDER` on a line of its own, so that a failure stops the script.
+Take care with `cd FOLDER && command`. A failure before `&&` does not stop the script, so if `cd`
+fails, the following lines run in the wrong folder. Put `cd FOLDER` on a line of its own, where its
+failure does stop the script.
 
 The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain text, use the filter
 `quote`, which adds the quotation marks for you. Or pass the value in `env`:
@@ -37,15 +39,16 @@ The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain 
 
 ## After a failure
 
-A command that fails or is interrupted may leave a half-written file at its `creates` path. So the
-next run repeats the command even though the path exists, until the command succeeds.
+A command that fails or is interrupted may leave a half-written file at its `creates` path. So,
+unlike in Ansible, the next run repeats the command even though the path exists. `creates` counts
+again once the command has succeeded.
 
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
-There are [a few exceptions](../../internals/mechanics.md#creates-after-a-failure), such as a
-failure with `ignore_errors`. So it is safest if your command writes to a temporary name, and
-renames the file on success.
+In [a few cases](../../internals/mechanics.md#creates-after-a-failure), such as a failure with
+`ignore_errors`, the next run does not repeat a failed command if its `creates` path exists. So it
+is safest if your command writes to a temporary name, and renames the file on success.
 
 ## Background processes
 
@@ -60,8 +63,9 @@ something.
 ## On Windows
 
 A `script` runs like a [powershell](powershell.md) task with `stop_on_error`. It stops at the first
-PowerShell command that fails. A failing `.exe` does not stop the script, and fails the task only if
-it is the last program to run. Quote templates with `quote('powershell')`.
+PowerShell command that fails. A failing `.exe` does not stop the script. The task fails for an
+`.exe` only if that was the last program that the script ran. Quote templates with
+`quote('powershell')`.
 
 `cmd` finds a program as PowerShell does. The arguments of a batch file cannot contain `%` or `"`.
 """
@@ -160,8 +164,8 @@ class ShellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     POSIX, even a broken link counts."""
     unless: Annotated[list[Scalar], Meta(min_length=1)] | None = None
     """A test that changes nothing, given as a program and its arguments. If the test exits with 0,
-    the command is skipped; with 1, the command runs. Any other code fails the task. This param
-    overrides `creates`."""
+    the command is skipped; with 1, the command runs. Any other code fails the task. If you set
+    `unless`, `creates` is ignored."""
     working_dir: Path_ | None = None
     """The working directory."""
     env: dict[str, Scalar] = {}

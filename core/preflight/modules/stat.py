@@ -14,9 +14,10 @@ sees the path without the changes that earlier tasks would make.
 
 ## The result
 
-If the path is a link, the fields describe its destination, and only `islnk` describes the link
-itself. As in Ansible, you can also write `licence.stat.exists`. If the task [cannot
-tell](../limits.md#when-a-check-cannot-tell) whether the path exists, it fails.
+You can read a field as `licence.exists` or, as in Ansible, `licence.stat.exists`. Unlike in
+Ansible, links are followed: the fields describe the link's destination, and only `islnk` describes
+the link itself. If the task [cannot tell](../limits.md#when-a-check-cannot-tell) whether the path
+exists, it fails.
 
 | field | contents |
 | --- | --- |

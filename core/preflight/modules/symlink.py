@@ -5,12 +5,12 @@
   symlink: {path: /opt/player/current, to: releases/2.4}
 ```
 
-On POSIX, the link is switched atomically. If the destination does not exist, the link is still
-created.
+On POSIX, an existing link is redirected in one step, so it is never missing. Unlike in Ansible, the
+link is created even if its destination does not exist.
 
 ## On Windows
 
-The destination must exist, and the link is absent for a moment while it is switched. An existing
+The destination must exist, and the link is absent for a moment while it is redirected. An existing
 junction counts as a link.
 """
 

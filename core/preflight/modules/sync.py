@@ -14,13 +14,13 @@
 
 ## Permissions
 
-Each file gets the [permissions](file.md#permissions) that `file` would give it. So without `mode`,
-every account can read a new file, even if only you can read its source. You get a warning about
-such files, except when the whole source is private. A new file inherits its folder's default ACL
-and setgid group.
+Each file gets the [permissions](file.md#permissions) that the module `file` would give it. So
+without `mode`, every account can read a new file, even if only you can read its source. You get a
+warning if a private file becomes readable in this way. There is no warning if everything in the
+source is private. A new file inherits its folder's default ACL and setgid group.
 
-If you run `chmod +x` on a source file, the next apply makes its copy executable too. There are
-three exceptions:
+If you run `chmod +x` on a source file, the next apply makes its copy executable too. The copy keeps
+its mode in these three cases:
 
 - The task has a `mode`.
 - Another task of the playbook changes that file, and so may set its mode.
@@ -127,7 +127,7 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None
-    """POSIX only: the group of the same files and folders."""
+    """POSIX only: the group of all files and subfolders, and of `dest` if it is created."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):

@@ -11,13 +11,13 @@
 ```
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
-of them, or alone. Packages that are merely recommended are not installed. With apt, the task's
-result names them, so that you can add those that you need.
+of them, or alone. Unlike a plain `apt install`, the task does not install packages that are merely
+recommended. With apt, the task's result names them, so that you can add those that you need.
 
 ## Keep a version
 
 If a task gives a package a `version`, an `upgrade` in the same playbook leaves that package alone.
-Automatic updates and other playbooks can still upgrade it. To prevent that too, *hold* it:
+But automatic updates and other playbooks can upgrade it. To prevent that, *hold* the package:
 `{name: player, version: "2.4", hold: true}`.
 
 To move a held package to another version, just change `version`. The task installs it, and the hold
@@ -29,7 +29,8 @@ The diff lists everything that the package manager would install, upgrade or rem
 dependencies. The task never removes a package that its diff did not list.
 
 In a [review](../../guides/review.md), you approve the packages that you named, and every removal.
-The apply may install or upgrade other dependencies than the review listed.
+You do not approve their dependencies, so the apply may install or upgrade dependencies that the
+review did not list.
 
 ## The package index
 
@@ -48,8 +49,8 @@ keeps edited ones.
 
 ## After an interruption
 
-If a cancel or a power cut has interrupted dpkg, the next `system_package` task completes
-that operation first, even a removal. An interrupted dnf transaction is not repaired.
+If a cancel or a power cut has interrupted dpkg, the next `system_package` task first completes what
+dpkg was doing, even if that was a removal. An interrupted dnf transaction is not repaired.
 """
 
 from __future__ import annotations
@@ -134,7 +135,7 @@ class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """The packages. Each is a name, or a map of the fields below."""
     src: ControllerPath | None = None
     """A .deb or .rpm file on the controller. It is installed with its dependencies, unless that
-    exact version is there. """
+    exact version is already installed. """
     remote_src: Path_ | None = None
     """Like `src`, but for a file on the target."""
     upgrade: bool = False

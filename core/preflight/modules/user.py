@@ -16,19 +16,23 @@ Neither param ever appears in a script or on a command line of the target.
 
 ## On Linux
 
-A missing home under `/home` is created again, except for a system account.
+If an account exists but its home folder under `/home` is missing, the task creates the folder. It
+does not do so for a system account, which has `system: true` or a user ID below 1000.
 
-The target may need `perl` to compare a `password`. If the target cannot compare passwords, every
-apply sets the password, with a warning.
+The task compares `password` with the account's current password, and the target may need `perl` for
+that. If the target cannot compare them, every apply sets the password, with a warning.
 
 ## On Windows
 
 The account is local. Write built-in groups in English, such as `Administrators`, whatever the
-system language. The task tests `password` by signing in with it, so Windows counts a failed sign-in
-if the account still has another password.
+system language.
 
-The task creates the profile folder of an enabled account, `C:\Users\NAME`. Put it before any task
-that writes there. If another task creates that folder first, Windows puts the profile elsewhere.
+To find out whether the account already has your `password`, the task tries to sign in with it. If
+the account's current password is different, Windows counts that attempt as a failed sign-in.
+
+For an enabled account, the task also creates the profile folder, `C:\Users\NAME`. Put the `user`
+task before any task that writes to that folder. If another task creates that folder first, Windows
+puts the profile elsewhere.
 """
 
 from __future__ import annotations
@@ -141,11 +145,12 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     ensure: Literal["present", "absent"] = "present"
     """Whether it should exist."""
     password: Scalar | None = None
-    """The password, which is reset if it differs."""
+    """The password. If the account has a different one, the task replaces it."""
     password_hash: str | None = None
     """POSIX only: the output of `openssl passwd -6`, or `!` to lock the password."""
     groups: list[GroupName] = []
-    """Adds the account to these groups, which must exist."""
+    """Adds the account to these groups, which must exist. Unlike in Ansible, it also stays in its
+    other groups, unless you set `only_groups`."""
     only_groups: bool = False
     """Removes the account from groups that `groups` does not list. It stays in its primary group,
     or on Windows in `Users`."""

@@ -13,9 +13,12 @@ a reboot.
 `add` and `remove` change single entries and keep the rest. When they compare entries, they ignore
 case, quotes and a final backslash, and do not expand variables.
 
-`value: '%Path%;C:\Exhibit'` has the same effect on `Path` as `add: 'C:\Exhibit'`. Write `%Path%`
-only once, separated from the other entries by semicolons. With `scope: user`, this form works only
-for `Path`.
+You can also extend a list by naming the variable in its own `value`. For `Path`,
+`value: '%Path%;C:\Exhibit'` has the same effect as `add: 'C:\Exhibit'`. Write `%Path%` only once,
+separated from the other entries by semicolons.
+
+With `scope: user`, only `Path` may name itself in `value`. To extend any other variable of a user,
+use `add`.
 """
 
 from __future__ import annotations

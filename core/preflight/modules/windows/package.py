@@ -15,18 +15,20 @@ If the product is already installed, the task does nothing. **To install new bui
 To find `product_id`, install the program once, and run
 `reg query HKLM\SOFTWARE /s /d /f "Player" | findstr Uninstall`.
 
-If the installer exits with 3010 or 1641, the target needs a [reboot](reboot.md). Exit code 1638
-means that another version is installed. The task then fails, except that `update: true` installs an
-MSI over that version.
+If the installer exits with 3010 or 1641, the target needs a [reboot](reboot.md).
 
-An MSI installs silently. For an EXE, pass the `args` that make it silent. If a new MSI has another
-product code, change `product_id` too. On Linux, use [system_package](system_package.md).
+Exit code 1638 means that another version is installed, and normally fails the task. For an MSI with
+`update: true`, the task installs the MSI over the other version instead.
+
+An MSI installs silently. For an EXE, pass the `args` that make it silent. If a new build of an MSI
+has a different product code, put the new code in `product_id`. On Linux, use
+[system_package](system_package.md).
 
 ## Removing a program
 
-An MSI product is removed with `msiexec`, and any other with its registry value
-`QuietUninstallString`. If the product has no such value, pass `args` that make its uninstaller
-silent.
+The task removes an MSI product with `msiexec`. For any other product, it runs the command in the
+product's registry value `QuietUninstallString`. If the product has no such value, pass `args` that
+make its uninstaller silent.
 """
 
 from __future__ import annotations
@@ -85,8 +87,10 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     args: list[Scalar] = []
     """Further arguments. They are added to the command line without quoting."""
     update: bool = False
-    """Runs the installer again whenever its file has changed. The installer also runs once when you
-    first set `update`. If `source` is an MSI on the target, each build needs the same file name."""
+    """Runs the installer again whenever its file has changed. When you first set `update`, the
+    installer runs once even if the product is installed. If `source` is an MSI on the target, do
+    not put the version in its file name: Windows updates a product only from a file with the name
+    that it was installed from."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the product."""
 

@@ -42,7 +42,8 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     subgroup: _Name
     """A GUID, or a name from `powercfg /aliases`."""
     setting: _Name
-    """A GUID or such a name. `powercfg /aliasesh` lists the hidden settings."""
+    """A GUID, or a name from `powercfg /aliases`. `powercfg /aliasesh` lists the hidden
+    settings."""
     ac_value: _Index | None = None
     """The value on mains power. Times are in seconds, with 0 for never."""
     dc_value: _Index | None = None
@@ -53,8 +54,8 @@ class PowerPlanParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
     """The plan's name. For a built-in plan, use English or the system language."""
     base: Annotated[str, Meta(min_length=1)] = "balanced"
-    """The plan to copy if this one is missing: `balanced`, `high_performance`, `power_saver`, or a
-    GUID."""
+    """If no plan has this `name`, it is created as a copy of `base`: `balanced`,
+    `high_performance`, `power_saver`, or a GUID."""
     activate: bool = True
     """Whether to make this the active plan."""
     settings: list[Setting] = []

@@ -19,13 +19,15 @@ Values that you leave out stay as they are. Keys that Windows itself needs, such
 ## Accounts that are signed out
 
 If `user` is signed out, the task loads that account's registry file and unloads it afterwards, even
-in a dry run. If the user signs in during that moment, Windows gives them a temporary profile. If a
-run is killed, the file may stay loaded. To unload it, run the playbook again or restart the
+in a dry run. If the user signs in while the file is loaded, Windows gives them a temporary profile.
+If a run is killed, the file may stay loaded. To unload it, run the playbook again or restart the
 machine.
 
-If the account has no profile yet, the check reads Windows' default profile, and the first change
-creates the account's own. `HKCU:\Software\Classes` may work only after the account has signed in
-once.
+An account that has never signed in may have no profile, and so no registry file. The task then
+compares your values with Windows' default profile, from which new profiles are copied. If something
+must change, the task creates the account's profile and makes the change there.
+
+Keys under `HKCU:\Software\Classes` may be unavailable until the account has signed in once.
 """
 
 from __future__ import annotations

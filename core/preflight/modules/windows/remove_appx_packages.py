@@ -11,8 +11,8 @@ removes the rest, then fails and names that app. Use `ignore_errors` to continue
 
 ## On Windows 10 LTSB 2016 and Server 2016
 
-These versions can remove an installed app only for the account that runs the task. For another
-account, use `scope: current_user` with `become`.
+These versions can remove an installed app only for the account that runs the task. To remove an app
+for another account, run the task as that account with `become`, and set `scope: current_user`.
 """
 
 from __future__ import annotations
@@ -44,8 +44,8 @@ class AppxPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     """The publisher and app, as in `4DF9E0F8.Netflix`. `*` and `?` are wildcards. A name that
     matches nothing is not an error."""
     scope: _Scope = "both"
-    """`all_users` removes the app from existing accounts. `provisioned` keeps it from future
-    accounts. `both` does both."""
+    """`all_users` removes the app from existing accounts. `provisioned` stops Windows from
+    installing it for new accounts. `both` does both."""
     ensure: Literal["absent"] = "absent"
     """Apps can only be removed."""
 

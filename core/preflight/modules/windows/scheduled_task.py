@@ -29,8 +29,9 @@ Use `state` without `execute` to control an existing task and leave its definiti
   scheduled_task: {path: Exhibit, name: Player, state: restarted}
 ```
 
-Stopping kills the program and its children, without asking them to save. Starting fails if the
-task's account is not signed in. `restarted_if_running` leaves a stopped program alone.
+Stopping kills the program and its children, without asking them to save. If the scheduled task runs
+as an ordinary account, starting fails unless that account is signed in. `restarted_if_running`
+leaves a stopped program alone.
 
 A scheduled task counts as running only while the program in `execute` runs. To keep a program with
 a window running, make it an [app](../apps.md).
@@ -39,10 +40,13 @@ a window running, make it an [app](../apps.md).
 
 If the scheduled task already exists, preflight:
 
-- resets its priority, time limit and conditions to those described at the top;
+- resets it to normal priority, without a time limit, and without waiting for mains power, a network
+  or an idle machine;
 - removes any additional triggers and programs;
-- resets omitted params to their defaults, except `run_as`, `repeat_every` and `restart_on_failure`.
-  Other settings stay.
+- resets the params that you leave out to their defaults.
+
+Three params are not reset: if you leave out `run_as`, `repeat_every` or `restart_on_failure`, the
+scheduled task keeps its current value. Settings that this page does not mention stay as they are.
 """
 
 from __future__ import annotations
@@ -119,18 +123,19 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """Retries each minute, 255 times, if Windows cannot start the program. For a program that
     crashes or exits, use `repeat_every`."""
     start_now: bool = False
-    """Starts the scheduled task if it was changed, has never run, or could not start last time. A
-    running program is not restarted."""
+    """Starts the scheduled task during the apply if it was changed, has never run, or could not
+    start last time. A running program is not restarted."""
     state: State | None = None
     """Starts or stops the program now."""
     run_as: str = ""
-    """The account, such as `SYSTEM`, `LOCAL SERVICE` or `NETWORK SERVICE`. An ordinary account
-    works only while it is signed in. `Users` means whoever is signed in."""
+    """The account, such as `SYSTEM`, `LOCAL SERVICE` or `NETWORK SERVICE`. With an ordinary
+    account, the program runs only while that account is signed in. `Users` means whoever is signed
+    in."""
     run_level: Literal["least", "highest"] = "least"
     """`highest` runs it with the account's administrator rights."""
     enabled: bool | None = None
-    """`false` keeps the task but turns its trigger off. The default is `true`, except with
-    `state: stopped`."""
+    """`false` keeps the task but turns its trigger off. The default is `true`. With
+    `state: stopped`, the default is `false`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the task."""
 

@@ -8,11 +8,12 @@
 
 ## Versions
 
-Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget reports the
-installed version only as `> 3.0`. If you ask for 3.0 or later, the task then assumes that your
-version is installed.
+Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget cannot tell the
+exact installed version, and reports something like `> 3.0`. If your `version` is 3.0 or later, the
+task then assumes that it is installed.
 
-winget refuses to downgrade, so remove the package in an earlier task.
+winget refuses to downgrade. To go back to an older version, remove the package in one task, and
+install the older version in the next.
 
 ## Accounts that have not used winget
 
@@ -102,8 +103,8 @@ class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     args: list[Scalar] = []
     """Further arguments for winget."""
     scope: Literal["machine", "user"] = "machine"
-    """Installs for all accounts, or for one user. If the package does not offer this choice, you
-    get a warning, and it may be installed for the login account only."""
+    """Installs for all accounts, or for one user. If the package does not offer the scope that you
+    ask for, you get a warning, and the package may be installed for the login account only."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the package."""
 
