@@ -9,8 +9,9 @@ r"""Creates, changes or removes an account.
 
 ## Passwords
 
-`password` takes the password itself, not a hash as in Ansible. It refuses a hash, `!`, `*` and an
-empty text. To set a hash, or to lock the password with `!`, use `password_hash`.
+`password` takes the password itself, not a hash as in Ansible. The task fails if the value is a
+password hash, is empty, or is just `!` or `*`. To set a hash, or to lock the password with `!`, use
+`password_hash`.
 
 Neither param ever appears in a script or on a command line of the target.
 

@@ -9,8 +9,8 @@
 ## Versions
 
 Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget cannot tell the
-exact installed version, and reports something like `> 3.0`. If your `version` is 3.0 or later, the
-task then assumes that it is installed.
+exact installed version, and reports something like `> 3.0`. In that example, if you ask for 3.0 or
+any later version, the task assumes that the version you asked for is installed.
 
 winget refuses to downgrade. To go back to an older version, remove the package in one task, and
 install the older version in the next.
