@@ -214,7 +214,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         """Return the warnings about the project and playbook, before the policy is applied."""
         overrides = _overrides(self.request)
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
-        warnings += hidden_vars(self.playbook, self.plans, overrides)
+        warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
         warnings += overridden_import_vars(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += undefined_in_conditions(self.playbook, self.plans)

@@ -342,12 +342,11 @@ def overridden_import_vars(
 
 
 def hidden_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan], overrides: Sequence[str]
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
 ) -> Iterator[NamedWarning]:
     """Warn where an input's default wins over a variable of the same name and another value.
 
-    Only ``-e`` counts, and a variable of the playbook that nothing else uses. One of the project or
-    the inventory may be meant for other tasks.
+    A variable of the playbook itself counts only if nothing else uses it.
     """
     from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
     for action in actions_of(playbook.tasks):
@@ -356,11 +355,14 @@ def hidden_vars(
         for name, default in action.inputs.defaults.items():
             if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
                 continue
-            if not any(_hides(action, name, plan) for plan in plans):
+            hosts = [plan.host for plan in plans if _hides(action, name, plan)]
+            if not hosts:
                 continue
             if name in from_flags:
                 hidden = f"-e {name}"
-            elif name in playbook.vars and _is_unused(name, playbook):
+            elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):
+                hidden = f"the variable {name!r} of {owner.name}"
+            elif _is_unused(name, playbook):
                 hidden = f"the playbook's variable {name!r}"
             else:
                 continue

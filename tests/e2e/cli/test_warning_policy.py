@@ -133,6 +133,14 @@ def test_removed_task_as_an_error_stops_each_run_until_it_is_let_go(tmp_path):
     assert preflight(tmp_path, "check", "site.yml").code == 0
 
 
+def test_removed_task_that_only_read_draws_no_warning(tmp_path):
+    kept = f"{{directory: {{path: {tmp_path / 'a'}}}}}"
+    readers = ["{debug: {msg: hello}}", "{shell: {cmd: 'true'}, read_only: true}"]
+    for tasks in ([kept, *readers], [kept]):
+        _project(tmp_path, tasks, "{task_removed: error}")
+        assert preflight(tmp_path, "apply", "site.yml").code == 0
+
+
 def test_run_counts_the_warnings_about_its_command_line(tmp_path):
     _project(tmp_path, [_page(tmp_path)])
     out = preflight(tmp_path, "check", "site.yml", "-e", "token=abc").out

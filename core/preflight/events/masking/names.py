@@ -21,4 +21,5 @@ def is_sensitive_name(key: str) -> bool:
 def is_plaintext_password(key: object, value: str) -> bool:
     """Return whether a password's key has a literal value, not a template or secret reference."""
     is_literal = bool(value) and "{{" not in value and not value.startswith("secret:")
-    return is_literal and isinstance(key, str) and bool(_PASSWORD.search(key))
+    is_switch = value.lower() in ("true", "false", "yes", "no", "on", "off")  # show_password: no
+    return is_literal and not is_switch and isinstance(key, str) and bool(_PASSWORD.search(key))

@@ -146,9 +146,10 @@ class StateMerger:
                     if forget:
                         other.forget(tasks)
                     removed.append(tasks)
-        if not any(removed):
-            return []
-        return [removal_warning(self._playbook, each_once(removed), is_forgotten=forget)]
+        with_work = [(key, task) for key, task in each_once(removed) if not task.read_only]
+        return (
+            [removal_warning(self._playbook, with_work, is_forgotten=forget)] if with_work else []
+        )
 
     def _merge(
         self, stored: PlaybookState, progress: TargetProgress, foreign: set[Trigger]

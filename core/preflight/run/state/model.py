@@ -52,6 +52,7 @@ class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     basis: Basis | None = None
     partial: PartialApply | None = None
     lost_commands: list[str] = []
+    read_only: bool = False  # so it leaves nothing behind when it is removed
 
 
 class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, order=True):

@@ -309,13 +309,15 @@ class StateRecorder:
         had_mark = event.task in progress.in_progress
         partial = self._settle_guard_paths(event, progress)
         has_done_due_items = _settle_due_items(event, progress)
+        task = self._tasks.get(event.task)
+        read_only = task is not None and task.read_only
         if event.status != "skipped":
-            progress.results[event.task] = _task_state(event, partial)
+            progress.results[event.task] = _task_state(event, partial, read_only=read_only)
             self._unsaved[event.target] = None
         elif event.reason == Reason.WHEN_FALSE:
             task = self._tasks[event.task]
             if task.reads or task.for_each is not None:  # state diff decides the others itself
-                progress.skipped[event.task] = _task_state(event, None)
+                progress.skipped[event.task] = _task_state(event, None, read_only=read_only)
         if event.status != "skipped" or partial is None:  # else only the mark holds its paths
             progress.in_progress.discard(event.task)
         obsolete = _obsolete_triggers(event, progress)
@@ -372,7 +374,7 @@ class StateRecorder:
         return self._files.write(target, progress, handler_to_adopt=handler_to_adopt)
 
 
-def _task_state(event: TaskFinished, partial: PartialApply | None) -> TaskState:
+def _task_state(event: TaskFinished, partial: PartialApply | None, *, read_only: bool) -> TaskState:
     return TaskState(
         name=event.name,
         module=event.module,
@@ -383,6 +385,7 @@ def _task_state(event: TaskFinished, partial: PartialApply | None) -> TaskState:
         basis=event.basis,
         partial=partial,
         lost_commands=event.lost_commands,
+        read_only=read_only,
     )
 
 

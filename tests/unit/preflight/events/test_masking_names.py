@@ -20,6 +20,7 @@ from preflight.events.masking.names import is_plaintext_password, is_sensitive_n
 def test_a_name_may_suggest_a_password(name, is_hidden, is_warned_of):
     assert is_sensitive_name(name) == is_hidden
     assert is_plaintext_password(name, "hunter2") == is_warned_of
+    assert not is_plaintext_password(name, "no")
 
 
 @pytest.mark.parametrize(

@@ -29,8 +29,8 @@ def warnings(folder: Path, playbook: str, host_vars: str = "", *overrides: str) 
 
 
 def test_the_fix_keeps_the_default_for_other_hosts(tmp_path: Path) -> None:
-    (warning,) = warnings(tmp_path, CALL, "", "page=lobby")
-    assert re.match(r"2: .*input 'page' hides -e page", warning)
+    (warning,) = warnings(tmp_path, CALL, "page: lobby")
+    assert re.match(r"2: .*input 'page' hides the variable 'page' of b", warning)
     fix = warning.partition(" add ")[2].partition(" under ")[0]
     assert warnings(tmp_path, f"{CALL}    with:\n      {fix}\n", "page: lobby") == []
     assert preflight(tmp_path, "apply", "play.yml").code == 0
@@ -46,8 +46,7 @@ def test_flags_and_unused_playbook_variables_count(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("playbook", "host_vars"),
     [
-        (CALL, "size: 4"),
-        (f"vars: {{size: '3'}}\n{CALL}", ""),
+        (CALL, "size: '3'"),
         (CALL + "    with: {page: welcome}", "page: lobby"),
         (f"vars: {{size: 4}}\n{CALL}  - shell: {{cmd: echo, args: ['{{{{ size }}}}']}}", ""),
     ],

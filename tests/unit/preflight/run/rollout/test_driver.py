@@ -453,6 +453,8 @@ def test_warns_if_the_first_wave_is_empty(project):
     plan = plan_waves(RolloutOptions(waves="lobby,rest"), project, ["k0", "k1"], ())
     (empty,) = rollout_warnings(plan)
     assert "'lobby' has no target" in empty.text
+    resumed = plan_waves(RolloutOptions(waves="k0,rest"), project, ["k0", "k1"], ["k0"])
+    assert rollout_warnings(resumed) == []
 
 
 @pytest.mark.parametrize("concurrency", [1, 32])
