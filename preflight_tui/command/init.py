@@ -35,6 +35,7 @@ vars:
 
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
+  app_edits_saved: error
   constant_condition: error
   folder_emptied: error
   inline_template_tag: error

@@ -276,13 +276,22 @@ def test_message_box_that_stays_over_a_window_is_an_error(app):
     app.wait_status(phase="error-box", detail="Error: no COM3")
 
 
-def test_server_without_a_window_gets_to_save(app):
-    server = b"import time\ntry: print('serving'); time.sleep(900)\nfinally: open('saved', 'w')"
+def test_log_names_the_failed_program_that_a_script_left_behind(app):
+    app.start_batch(f'start "" {app.wine.python_exe} -c "import time; time.sleep(2); exit(5)"')
+    app.wait_status(cause="exit code 5")
+    assert "python ended with exit code 5" in app.log()
+
+
+@pytest.mark.parametrize("prefix", ["", 'start "own console" '])
+def test_server_without_a_window_gets_to_save(app, prefix):
+    server = b"import time\ntry: open('serving', 'w'); time.sleep(900)\nfinally: open('saved', 'w')"
     write_tree(app.dest, {"server.py": server})
-    app.start_batch(f"{app.wine.python_exe} server.py")
-    app.wait_for("serving")
+    app.start_batch(f"{prefix}{app.wine.python_exe} server.py")
+    wait_until((app.dest / "serving").exists, app.log, TIMEOUT_S)
     app.close()
     assert (app.dest / "saved").exists()
+    for name in ("serving", "saved"):
+        (app.dest / name).unlink()
 
 
 def test_splash_killed_logo_closed_helper_and_dialog_are_no_faults(app):

@@ -691,8 +691,10 @@ function Wait-Closed([int]$Seconds, [scriptblock]$Remaining) {
 }
 
 # Return the IDs of the processes that were asked. Any process may end by itself meanwhile.
+# A console is left to Ctrl+C, since closing it gives its programs no time to save.
 function Close-Window([object[]]$Processes) {
-    foreach ($process in $Processes) {
+    $owners = @([Preflight.AppWindow]::Of([int[]]@($Processes | ForEach-Object { $_.Id })) | ForEach-Object { $_.ProcessId })
+    foreach ($process in $Processes | Where-Object { $_.Id -in $owners }) {
         try { if ($process.CloseMainWindow()) { $process.Id } } catch { continue }
     }
 }
@@ -831,7 +833,8 @@ function Update-Process([hashtable]$Run) {
         $process.Close()
         if ($process.IsBystander -or (Find-Responsible $Run $process) -ne $process) { continue }
         $isCommand = $process -eq $Run.command
-        if ($isCommand -or $process.HadWindow) { Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)" }
+        $hasFailed = $process.ExitCode -and -not $process.IsSystemTool
+        if ($isCommand -or $process.HadWindow -or $hasFailed) { Write-Log "$($process.Name) ended with $(Format-ExitCode $process.ExitCode)" }
         if ($process.ExitCode -and ($isCommand -or ($process.HadWindow -and -not (Test-KilledByScript $Run $process)))) {
             return $process.ExitCode
         }

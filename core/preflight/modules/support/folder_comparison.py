@@ -170,9 +170,8 @@ async def inspect_folder(
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
-    # A build warns before its apply too, so that the user can make that an error.
-    warns_early = goal.app and (ctx.dry_run or goal.build)
-    if warns_early and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
+    # This comes before an apply too, so that as an error it stops the change.
+    if goal.app and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
         saving = await plan_saving(goal, dest, edits, ctx)
         ctx.warn(saving_warning("would move" if ctx.dry_run else "move", edits, saving))
     if goal.delete:

@@ -19,7 +19,7 @@ def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> NamedWarn
     loss = ", in place of older copies" if saving.outdated else ""
     return Warn.APP_EDITS_SAVED.saying(
         f"files that were written on the target {verb} to {saving.root}{loss}: {_some(names)}; "
-        "list in keep those that should stay"
+        f"list in keep those that should stay, or else pass --ignore-warning {Warn.APP_EDITS_SAVED}"
     )
 
 
