@@ -14,7 +14,7 @@ def test_report_hides_it(tmp_path, output):
     result = preflight(tmp_path, verb, "site.yml", "-e", "api_token=Tok55512", "--output", output)
     assert "refused" in result.out
     assert "Tok55512" not in result.out + result.err
-    assert "use --secret-var" in result.err
+    assert "use --secret-var" in result.out.replace("\\", "")  # Markdown escapes the hyphens
 
     (tmp_path / "site.yml").unlink()
     replayed = preflight(tmp_path, "replay", "-v", "--output", output)

@@ -49,7 +49,8 @@ def test_each_error_has_a_location_and_a_fix(tmp_path: Path) -> None:
     write_project(tmp_path)
     result = preflight(tmp_path, "validate", "site.yml")
     assert result.code == 2
-    lines = {line.partition(": ")[0].rpartition("/")[2]: line for line in result.err.splitlines()}
+    errors = [line for line in result.err.splitlines() if not line.startswith("warning: ")]
+    lines = {line.partition(": ")[0].rpartition("/")[2]: line for line in errors}
     assert (
         "secret 'databse' not found in preflight.yml; did you mean 'database'?"
         in lines["site.yml:4"]

@@ -57,6 +57,7 @@ def test_every_request_field_is_saved(tmp_path: Path) -> None:
             passed=["lobby"],
         ),
         health="also",
+        ignored_warnings=["never_tag"],
         rollout=RolloutOptions(waves="1,rest", soak="2m", max_failed=1),
     )
     assert all(getattr(request, name) for name in Request.__struct_fields__)

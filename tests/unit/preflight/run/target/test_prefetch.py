@@ -271,9 +271,13 @@ async def test_batching_does_not_alter_item_events(
 
 
 async def test_discarded_check_does_not_warn(tmp_path: Path) -> None:
-    path, missing, events = tmp_path / "a", tmp_path / "missing", []
-    modes = [{"file": {"dest": str(file), "mode": "0600"}} for file in (path, missing)]
-    await run_tasks(CountedTarget(), tmp_path, file_task(path, "x"), *modes, sink=events.append)
+    mended, ambiguous, events = tmp_path / "a", tmp_path / "b", []
+    edits = []
+    for file in (mended, ambiguous):
+        file.write_text("volume=1\nvolume=2\n")
+        edits.append({"file_line": {"path": str(file), "line": "volume=3", "like": "volume=*"}})
+    rewrite = file_task(mended, "volume=1\n")
+    await run_tasks(CountedTarget(), tmp_path, rewrite, *edits, sink=events.append)
     assert [event.task for event in events if isinstance(event, Diagnostic)] == ["2"]
     assert [event.task for event in events if isinstance(event, TaskOutput)] == ["2"]
 
