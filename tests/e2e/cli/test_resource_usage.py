@@ -12,8 +12,8 @@ from tests.support.command import ROOT, environment
 
 # Generous: a busy machine's caches are cold. Measured: 0.75 s and 110 MB.
 LIST_CPU_S, LIST_MB = 3.0, 200
-# Measured: 0.7 s and 40 MB for the engine.
-LOOP_CPU_S, LOOP_MB = 5.0, 200
+# Ten times the items, in the CPU time of the small loop with its start. Measured: 4 and 40 MB.
+LOOP_CPU_FACTOR, LOOP_MB = 7, 200
 
 PLUGIN = """\
 #!{python}
@@ -79,20 +79,21 @@ def test_lists_ten_thousand_targets(tmp_path: Path) -> None:
     assert result.peak_mb < LIST_MB
 
 
-def test_applies_ten_thousand_items(tmp_path: Path) -> None:
-    plugin = tmp_path / "plugins" / "preflight-plugin-noop"
-    plugin.parent.mkdir()
+def apply_loop(folder: Path, items: int) -> Usage:
+    plugin = folder / "plugins" / "preflight-plugin-noop"
+    plugin.parent.mkdir(parents=True)
     plugin.write_text(PLUGIN.format(python=sys.executable, sdk=str(ROOT / "plugins")))
     plugin.chmod(0o755)
     task = {
         "name": "Loop",
-        "for_each": "{{ range(10000) | list }}",
+        "for_each": f"{{{{ range({items}) | list }}}}",
         "module": "noop",
         "params": {"n": "{{ item }}"},
     }
-    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task]}), encoding="utf-8")
-    result = measure(
-        tmp_path,
+    (folder / "site.yml").write_text(json.dumps({"tasks": [task]}), encoding="utf-8")
+    (folder / "preflight.yml").write_text("{}")
+    return measure(
+        folder,
         "apply",
         "site.yml",
         "--output",
@@ -101,9 +102,13 @@ def test_applies_ten_thousand_items(tmp_path: Path) -> None:
         "--plugin-dir",
         "plugins",
     )
+
+
+def test_applies_ten_thousand_items(tmp_path: Path) -> None:
+    result, small = apply_loop(tmp_path / "large", 10_000), apply_loop(tmp_path / "small", 1_000)
     events = [json.loads(line) for line in result.out.splitlines()]
     (finished,) = (event for event in events if event["type"] == "task_finished")
     assert (result.code, finished["status"]) == (0, "changed")
     assert finished["message"] == "5000 changed, 5000 ok"
-    assert result.cpu_s < LOOP_CPU_S
+    assert result.cpu_s < LOOP_CPU_FACTOR * small.cpu_s
     assert result.peak_mb < LOOP_MB
