@@ -104,7 +104,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     reboot_journal: Path | None = None  # set for a bundle; see Builtin.in_bundle
     verify_folder: VerifyFolder | None = None  # set for a bundle
     single_target: bool = True
-    request_warnings: list[NamedWarning] = []
+    retry_warnings: list[NamedWarning] = []  # also those about the command line
 
     @property
     def settings(self) -> Settings:
@@ -230,7 +230,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )
-        return [*self.project.warnings, *self.request_warnings, *warnings, *lint_warnings]
+        return [*self.project.warnings, *self.retry_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings
@@ -316,10 +316,10 @@ def try_prepare(
     for plugin in discovery.plugins:
         _log.debug("found plugin %s at %s", plugin.name, plugin.path)
 
-    request_warnings: list[NamedWarning] = []
+    retry_warnings: list[NamedWarning] = []
     if request.retry is not None and not problems:
         narrow = partial(_narrow_to_retry, plans, request.retry)
-        plans, request_warnings = _attempt(problems, narrow) or ([], [])
+        plans, retry_warnings = _attempt(problems, narrow) or ([], [])
 
     vault = Vault(
         project.secrets,
@@ -336,7 +336,7 @@ def try_prepare(
         plans=plans,
         vault=vault,
         single_target=len(hosts) == 1,
-        request_warnings=request_warnings,
+        retry_warnings=retry_warnings,
     )
     _attempt(problems, partial(prepared.plan_rollout, with_history=False))
     return prepared, problems

@@ -55,7 +55,7 @@ def run_request(
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     prepared = prepare_request(request, args, fetch=True)
     warnings = [*warnings, *plain_secret_warnings(getattr(args, "var", []))]
-    prepared = replace(prepared, request_warnings=[*prepared.request_warnings, *warnings])
+    prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
 
     def on_start(folder: Path) -> None:
         nonlocal record

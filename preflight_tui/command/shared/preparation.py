@@ -88,7 +88,7 @@ def _with_flag_warnings(prepared: Prepared, args: Namespace) -> Prepared:
     if not getattr(args, "has_empty_tags", False):
         return prepared
     warning = Warn.EMPTY_TAGS.saying("an empty --tags is ignored, and leaves out no task")
-    return structs.replace(prepared, request_warnings=[*prepared.request_warnings, warning])
+    return structs.replace(prepared, retry_warnings=[*prepared.retry_warnings, warning])
 
 
 def _is_review(path: Path) -> bool:
