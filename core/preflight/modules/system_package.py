@@ -327,6 +327,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         summary: list[str] = []
         if repair:
             summary.append(_REPAIRED)
+            ctx.warn(Warn.PACKAGE_OPERATION_REPAIRED.saying(_REPAIRED))
         if params.upgrade and state.upgrades:
             summary.append(f"upgraded {', '.join(state.upgrades)}")
         if names := sorted([*transaction.install, *transaction.remove, *upgrade]):

@@ -121,6 +121,7 @@ class Warn(StrEnum):
     OTHER_PACKAGES_REMOVED = auto()
     OUTBOUND_LOCAL_PORTS = auto()
     PACKAGE_HELD = auto()
+    PACKAGE_OPERATION_REPAIRED = auto()
     PACKAGE_SCOPE_IGNORED = auto()
     PACKAGE_SOURCE_UNREADABLE = auto()
     PASSWORD_NOT_COMPARED = auto()

@@ -58,7 +58,8 @@ async def test_a_change_that_blanks_the_screen_reaches_one_of_three_kiosks(serve
         started = await machine.exec(START_X)
         assert started.exit_code == 0, started.error_text
         output = site.apply("--run-id", "bad", code=1)
-        assert "in wave 1: kiosk-1 is unhealthy: Screen: the screen stayed blank" in output
+        assert "in wave 1: kiosk-1 is unhealthy" in output
+        assert "! Unhealthy: kiosk-1\n    Screen: the screen stayed blank" in output
         assert screens() == [{"000000"}, *[{"c81020", "1020c8"}] * 2]
 
         site.edit("site.yml", "-solid black", "-mod 8 8 -fg white -bg blue")
