@@ -18,7 +18,7 @@ from tests.support.x11 import x_server
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_group("scenarios")]
 
 PROGRAM = (files("tests.support") / "exhibit_program.py").read_bytes()
-DISPLAY = ":92"
+DISPLAY = ":95"
 
 
 class Script(NamedTuple):

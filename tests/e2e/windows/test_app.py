@@ -94,7 +94,7 @@ class Show(WineApp):
 
 
 async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp_path):
-    with x_server(":93"), wine_prefix(tmp_path / "prefix", DISPLAY=":93") as wine:
+    with x_server(":96"), wine_prefix(tmp_path / "prefix", DISPLAY=":96") as wine:
         show = Show(wine)
         write_tree(show.dest, show.build(b"1"))
         saves = {"größe.sav": b"9"}
