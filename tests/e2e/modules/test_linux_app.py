@@ -452,8 +452,6 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
     set_state("stopped")
     exhibit.build("2")
     exhibit.deploy(state="stopped")
-    refusal = (1, "show is stopped: start it with 'preflight-app start show'\n")
-    assert exhibit.control("restart", "show") == refusal
     exhibit.control("stop", "show")
     assert exhibit.control("health", "show") == (0, "show is stopped, as the playbook says\n")
     assert exhibit.running() == []
@@ -476,6 +474,8 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
 
     exhibit.control("stop", "show")
     assert exhibit.control("health", "show")[1].startswith("show is stopped: start it")
+    refusal = (1, "show is stopped: start it with 'preflight-app start show'\n")
+    assert exhibit.control("restart", "show") == refusal
     set_state("absent")
     assert exhibit.running() == []
     assert not list(exhibit.etc.glob("xdg/autostart/*show*"))
