@@ -148,7 +148,7 @@ async def test_similar_diagnostics_are_shown_once(console: Opener) -> None:
         assert ui.text.count("warning:") == 1
         await ui.sees("1 warning")
         await ui.press("6")
-        await ui.sees("warning: db-01, kiosk 17, web-002: the state of web-002 is not kept")
+        await ui.sees("warning: db-01, kiosk 17, web-002: for example on web-002: the state of")
 
 
 def test_wrapping_loses_no_wide_character() -> None:
