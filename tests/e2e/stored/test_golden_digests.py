@@ -57,6 +57,11 @@ def comparable(event, expected):
     The second halves of the release are compared by applying them.
     """
     found = {key: value for key, value in event.items() if key in expected}
+    if "type" not in found:  # a state, whose tasks have gained one field
+        found["tasks"] = {
+            key: {field: value for field, value in task.items() if field != "read_only"}
+            for key, task in found["tasks"].items()
+        }
     if "difference" in found:
         found["difference"] = found["difference"].split(".")[:2]
     if (found.get("type"), found.get("task"), found.get("index")) == ("item_finished", "lines", 1):
