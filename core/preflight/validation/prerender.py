@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import islice
+
 from msgspec.structs import replace
 
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.project.playbook.model import TaskSpec
+from preflight.project.templating.scope import Scope
 from preflight.run.inputs.loop_items import loop_values
+
+_MAX_ITEMS = 1000  # validated per loop, since every run begins with that
 
 
 def prerender(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec:
@@ -20,7 +26,23 @@ def prerender(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec:
         return task
     if task.for_each is not None and not loop_values(task, renderer.scopes.of(task)):
         return task
-    scope = next(renderer.item_scopes(task, items.value))
+    return prerender_item(task, renderer, next(renderer.item_scopes(task, items.value)))
+
+
+def later_items(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[tuple[int, Scope]]:
+    """Yield the number and scope of each item after a loop's first that is certain to run."""
+    items = renderer.for_each(task)
+    if not items.is_known:
+        return
+    scopes = enumerate(renderer.item_scopes(task, items.value), start=1)
+    for number, scope in islice(scopes, 1, _MAX_ITEMS):
+        runs = renderer.runs(task, scope)
+        if runs.is_known and runs.value:
+            yield number, scope
+
+
+def prerender_item(task: TaskSpec, renderer: OfflineRenderer, scope: Scope) -> TaskSpec:
+    """Like :func:`prerender`, for the item in ``scope``."""
     params = dict(task.params)
     for name, written in task.params.items():
         rendered = renderer.value(written, scope)

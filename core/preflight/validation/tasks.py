@@ -36,7 +36,7 @@ from preflight.project.playbook.source_hints import is_only_in_templates, missin
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
 from preflight.system.paths import case_hint, expand_user
-from preflight.validation.prerender import prerender
+from preflight.validation.prerender import later_items, prerender, prerender_item
 
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
 _NAME = re.compile(r"\b(?!vars\b)[A-Za-z_]\w*")
@@ -75,7 +75,7 @@ def known_param_problems(
     for task in playbook.tasks:
         runs = _always_runs(task, selected)
         validated = not has_template(task.params)  # by the loader
-        written = task
+        written, earlier_problems = task, len(problems)
         try:
             if runs or (task.key in selected and _is_certain_to_run(task, renderer)):
                 task = prerender(task, renderer)
@@ -85,7 +85,9 @@ def known_param_problems(
             problems += _share_problems(task, renderer)
         if is_builtin(task.module, plugins):
             if not validated:
-                problems += [*_param_problems(task), *_partial_param_problems(task)]
+                problems += _param_problems(task)
+                if task.key in selected and len(problems) == earlier_problems:
+                    problems += islice(_later_item_problems(written, renderer), 1)
             if task.key in needs_sources and (runs or conditional_sources):
                 reader = task if runs else _certain_reader(written, renderer)
                 if reader is not None:
@@ -96,6 +98,19 @@ def known_param_problems(
         errors = schemas.violations(task.module, "params_schema", task.params)
         problems += [task.problem(f"{task.module}: {message}") for message in errors]
     return problems
+
+
+def _later_item_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[Problem]:
+    """Validate the params of a loop's items after the first, if a failure would count."""
+    if task.for_each is None or not _failure_counts(task):
+        return
+    for number, scope in later_items(task, renderer):
+        try:
+            message = _param_error(prerender_item(task, renderer, scope))
+        except PreflightError as exc:
+            message = exc.message
+        if message:
+            yield task.problem(f"item {number}: {message}")
 
 
 def source_warnings(
@@ -141,7 +156,7 @@ def _source_readers(
 def invalid_params(playbook: Playbook, plugins: Collection[str]) -> Iterator[Problem]:
     """Report literal params that a built-in module would reject on every target."""
     for task in playbook.tasks:
-        if is_builtin(task.module, plugins):
+        if is_builtin(task.module, plugins) and not has_template(task.params):
             yield from _param_problems(task)
 
 
@@ -186,14 +201,26 @@ def _incompatibility(
     message = builtin.requires.incompatibility(task.module, runtime, transport)
     if message or not runtime or not isinstance(builtin.module, ValidatesOnRuntime):
         return message
+    later = later_items(task, renderer) if _failure_counts(task) else ()
+    place = ""
     try:
-        task = prerender(task, renderer)
-        # Invalid params are reported elsewhere.
-        if not has_template(task.params) and not any(_param_problems(task)):
-            builtin.module.validate(task.params, runtime)
+        _validate_on(builtin.module, runtime, prerender(task, renderer))
+        for number, scope in later:
+            place = f"item {number}: "
+            _validate_on(builtin.module, runtime, prerender_item(task, renderer, scope))
     except PreflightError as exc:
-        return exc.message if isinstance(exc, ModuleError) else ""
+        return place + exc.message if isinstance(exc, ModuleError) else ""
     return ""
+
+
+def _validate_on(module: ValidatesOnRuntime, runtime: str, task: TaskSpec) -> None:
+    """Raise if the params are valid, but not on this platform. Others are reported elsewhere."""
+    try:
+        if not has_template(task.params):
+            module.validate(task.params, runtime)
+    except ModuleError:
+        if not _param_error(task):
+            raise
 
 
 def _runtime(host: Host) -> str:
@@ -219,9 +246,13 @@ def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
 
 def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
+    return _failure_counts(task) and _decided(task, renderer) is True
+
+
+def _failure_counts(task: TaskSpec) -> bool:
     if is_builtin_action(task.file.parent):  # it checks its inputs, and names them as the user does
         return False
-    return not (task.tolerates_failure or task.on_change) and _decided(task, renderer) is True
+    return not (task.tolerates_failure or task.on_change)
 
 
 def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
@@ -246,7 +277,7 @@ def conditional_param_problems(
             continue
         with suppress(PreflightError):  # the condition may guard against a template's error
             rendered = prerender(task, renderer)
-            yield from (*_param_problems(rendered), *_partial_param_problems(rendered))
+            yield from _param_problems(rendered)
 
 
 def _may_exclude_bad_values(task: TaskSpec, renderer: OfflineRenderer) -> bool:
@@ -276,24 +307,22 @@ def missing_keys(plans: Sequence[TargetPlan]) -> list[Problem]:
 
 
 def _param_problems(task: TaskSpec) -> Iterator[Problem]:
-    if has_template(task.params):
-        return
+    if message := _param_error(task):
+        yield task.problem(message)
+
+
+def _param_error(task: TaskSpec) -> str:
+    """Return what is wrong with a task's params, as far as they are known, or an empty string."""
     builtin = BUILTINS[task.module]
+    if has_template(task.params):  # some are rendered at run time
+        params = task.params | dict.fromkeys(task.params.keys() & builtin.expressions, "{{ … }}")
+        return describe_violations(params, builtin.params, templates=True)
     validate = builtin.validate or partial(bind, kind=builtin.params)
     try:
         validate(task.params)
     except ModuleError as exc:
-        yield task.problem(exc.message)
-
-
-def _partial_param_problems(task: TaskSpec) -> Iterator[Problem]:
-    """Validate the known params of a task whose other params are rendered at run time."""
-    builtin = BUILTINS[task.module]
-    params = task.params | dict.fromkeys(task.params.keys() & builtin.expressions, "{{ … }}")
-    if has_template(task.params) and (
-        message := describe_violations(params, builtin.params, templates=True)
-    ):
-        yield task.problem(message)
+        return exc.message
+    return ""
 
 
 def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Path]) -> str:
