@@ -120,6 +120,10 @@ class DirectoryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
         """The desired mode, owner and group."""
         return Permissions.of(self.mode, self.owner, self.group, is_folder=True)
 
+    def permissions_for(self, state: PathState) -> Permissions:
+        """Return them with the number that a relative mode stands for on this target."""
+        return self.permissions.resolved(state, state.new_folder_mode)
+
 
 class DirectoryModule(PosixModule[DirectoryParams, PathState]):
     """Creates a directory with its parents, or removes one recursively."""
@@ -141,17 +145,24 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         permissions = params.permissions
         absent = params.ensure == "absent"
         guard = _removal_guard(params.path) if absent else permissions.guard_script(ctx)
-        return path_script(params.path, ctx, stat=bool(permissions), guard=guard, isolated=absent)
+        return path_script(
+            params.path,
+            ctx,
+            stat=bool(permissions),
+            guard=guard,
+            new_folder_mode=permissions.relative_mode is not None,
+            isolated=absent,
+        )
 
     def parse(self, params: DirectoryParams, result: ExecResult) -> PathState:
         return parse_path(params.path, result)
 
     def diff(self, params: DirectoryParams, state: PathState) -> Diff:
-        path = params.path
+        path, permissions = params.path, params.permissions_for(state)
         if params.ensure == "absent":
             return _diff_absent(path, state)
         if state.kind == "directory":
-            return Diff(changes=params.permissions.diff(path, state), reusable=True)
+            return Diff(changes=permissions.diff(path, state), reusable=True)
         if state.kind != "missing":
             message = f"{path} exists but is not a directory: remove it first"
             raise ModuleError(message, obstacle=path)
@@ -162,10 +173,10 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             raise dangling_link_error(path)
         expect_creatable(path, state)
         expect_writable(path, state)
-        changes = [Change(path=path, after="a directory"), *params.permissions.diff(path, state)]
+        changes = [Change(path=path, after="a directory"), *permissions.diff(path, state)]
         return Diff(
             changes=changes,
-            implied=params.permissions.implied_owner(path, state, is_folder=True),
+            implied=permissions.implied_owner(path, state, is_folder=True),
             message=f"{path} would be created",
             reusable=True,
             footprint=state.footprint_of_creation,
@@ -175,7 +186,7 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Create, update or remove the directory in one round trip."""
-        path, permissions = params.path, params.permissions
+        path, permissions = params.path, params.permissions_for(state)
         if params.ensure == "absent":
             verb, script, mkdir = "remove", _removal_guard(path) + _REMOVE, ""
         else:

@@ -135,7 +135,8 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     timeout: Duration = "1m"
     """How long the server may stay silent."""
     mode: Mode | int | None = None
-    """POSIX only: the [permissions](file.md#permissions), in octal or symbolic."""
+    """POSIX only: the [permissions](file.md#permissions), in octal or
+    [symbolic](file.md#symbolic-modes)."""
     owner: Account | None = None
     """POSIX only: the owner's name or ID."""
     group: Account | None = None
@@ -170,9 +171,16 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         accepts_encoding = "accept-encoding" in map(str.lower, self.headers)
         return Download(self.url, headers, self.sha256, is_compressed or accepts_encoding)
 
+    def is_outdated(self, state: PathState) -> bool:
+        return state.kind == "missing" or self.sha256 not in ("", state.sha256)
+
+    def permissions_for(self, state: PathState) -> Permissions:
+        """Return the permissions with the number that a relative mode stands for on this target."""
+        return self.permissions.resolved(state, 0o644, replaced=self.is_outdated(state))
+
     def is_private(self, state: PathState) -> bool:
         """Return whether the file is or will be private, so that its digest must not be shown."""
-        return state.private or is_private_mode(self.permissions.mode)
+        return state.private or is_private_mode(self.permissions_for(state).mode)
 
 
 class DownloadModule(StateModule[DownloadParams, PathState]):
@@ -197,8 +205,8 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     def diff(self, params: DownloadParams, state: PathState) -> Diff:
         path, missing = params.dest, state.kind == "missing"
         expect_file(path, state, if_folder="add the file's name to dest")
-        outdated = missing or params.sha256 not in ("", state.sha256)
-        changes = params.permissions.diff(path, state, replaced=outdated)
+        outdated, permissions = params.is_outdated(state), params.permissions_for(state)
+        changes = permissions.diff(path, state, replaced=outdated)
         if not outdated:
             return Diff(changes=changes + diff_leftover(path, state))
         if not state.link:
@@ -207,7 +215,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         after = f"sha256 {params.sha256}" if params.sha256 else "a downloaded file"
         return Diff(
             changes=[Change(path=path, before=before, after=after), *changes],
-            implied=params.permissions.implied_owner(path, state),
+            implied=permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",
         )
@@ -215,7 +223,8 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     def warnings(
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Sequence[NamedWarning]:
-        return params.permissions.write_warnings(params.dest, state, ctx) if diff.steps else []
+        permissions = params.permissions_for(state)
+        return permissions.write_warnings(params.dest, state, ctx) if diff.steps else []
 
     def redact(
         self, params: DownloadParams, state: PathState, changes: list[Change], _ctx: TaskContext
@@ -233,7 +242,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Fetch and verify the file, move it into place, and set its permissions."""
-        path, permissions = params.dest, params.permissions
+        path, permissions = params.dest, params.permissions_for(state)
         if not diff.steps:
             await remove_leftover(state, ctx)
         if diff.steps:
@@ -273,8 +282,8 @@ async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext
         if actual or not params.sha256 or (isinstance(exc, ModuleError) and not spool.size):
             await remove_staging(root, ctx)
         raise
-    await params.permissions.take_over(state, ctx)
-    await folders.commit_file(path, root, Part(name, "", spool.size), params.permissions.mode)
+    mode = await params.permissions_for(state).prepare_write(state, ctx)
+    await folders.commit_file(path, root, Part(name, "", spool.size), mode)
 
 
 async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskContext) -> None:
@@ -293,8 +302,8 @@ async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskCon
         _expect_checksum(params, content.sha256, state)
         if not content.is_staged:
             await remove_leftover(state, ctx)
-        await params.permissions.take_over(state, ctx)
-        await put_content(state.real_path, content, params.permissions.mode, ctx)
+        mode = await params.permissions_for(state).prepare_write(state, ctx)
+        await put_content(state.real_path, content, mode, ctx)
 
 
 async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:

@@ -40,14 +40,25 @@ will be the owner. Set `owner: root` if that account must not edit it.
 
 ## Symbolic modes
 
-You can write a mode as for `chmod`: `mode: "u=rw,g=r,o=r"` is `0644`, and `"u=rwx,go=rx"` is
-`0755`. Keep the quotes, because YAML splits at commas between `{ }`. For a directory, `X` means
-`x`.
+You can write a mode as for `chmod`. Keep the quotes, because YAML splits at commas between `{ }`.
 
-The mode must say what the owner, the group and others get. `+x` or `u+rwX` does not: its result
-depends on the mode that the file already has, so two machines could differ and both count as up to
-date. Such a mode is refused, and the error suggests an octal one. Copying rights, as in `g=u`, is
-not supported.
+| `mode` | on 0644 | on 0700 | meaning |
+| --- | --- | --- | --- |
+| `"u=rw,g=r,o=r"` | 0644 | 0644 | the whole mode |
+| `"+x"` or `"a+x"` | 0755 | 0711 | everybody may run it |
+| `"go-r"` | 0600 | 0700 | only the owner may read it |
+| `"u=rwX,g=rX,o="` | 0640 | 0750 | `X` is `x` for a directory, or a file that has some `x` |
+
+A relative mode such as `+x` changes the mode that the file has, and leaves its other rights alone.
+So two machines can differ and both be up to date. A new file starts from 0644, or from 0755 if its
+source is executable. A new directory starts from what `mkdir` gives it under the target's umask,
+usually 0755. A dry run shows the result in octal.
+
+Without `u`, `g`, `o` or `a`, a mode is for everybody, but `w` is only for the owner. `chmod` and
+Ansible do the same under the usual umask, 022. Unlike theirs, this rule ignores the target's umask.
+
+As in Ansible, `g=rx` clears a directory's setgid bit: write `g=rxs` to have it. Copying rights, as
+in `g=u`, is not supported. Neither is a mode that a second run would change again, like `a+X,u+x`.
 
 ## Validating new content
 
@@ -153,7 +164,7 @@ from preflight.modules.transfers.target_files import (
     remove_leftover,
 )
 from preflight.modules.transfers.validator import check_validator, expect_valid
-from preflight.project.parsing.modes import known_mode, parse_mode
+from preflight.project.parsing.modes import known_mode, leaves_reading_open, parse_mode
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import is_private_mode, redact_content
@@ -218,6 +229,16 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
     permissions: Permissions
     content: Content | None = None
 
+    def resolved(self, state: PathState) -> DesiredFile:
+        """Return the file with the number that a relative mode stands for on this target."""
+        if self.permissions.relative_mode is None:
+            return self
+        new_mode = 0o755 if (self.content or EMPTY).executable else 0o644
+        differs = self.content is not None and self.content.sha256 != state.sha256
+        replaced = differs and not self.params.create_only
+        permissions = self.permissions.resolved(state, new_mode, replaced=replaced)
+        return msgspec.structs.replace(self, permissions=permissions)
+
     def known_digest(self, ctx: TaskContext) -> tuple[str, str] | None:
         """Return the last known signature and digest on the target, or ``None`` if it is small."""
         is_large = self.content is not None and self.content.size >= LARGE_BYTES
@@ -240,7 +261,7 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_program(self) -> bool:
         """Whether its source decides that it should be executable, even if it exists."""
-        follows_source = self.permissions.mode is None and not self.params.create_only
+        follows_source = self.params.mode is None and not self.params.create_only
         return follows_source and self.content is not None and self.content.is_program
 
     def cannot_run(self, state: PathState, ctx: TaskContext) -> bool:
@@ -258,7 +279,8 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def has_private_source(self) -> bool:
         """Whether ordinary users cannot read the source, and no ``mode`` says that they may."""
-        return self.content is not None and self.content.private and self.permissions.mode is None
+        is_private = self.content is not None and self.content.private
+        return is_private and leaves_reading_open(self.params.mode)
 
 
 class FileModule(StateModule[DesiredFile, PathState]):
@@ -311,6 +333,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         path, missing = file.path, state.kind == "missing"
         if file.params.ensure == "absent":
             return _diff_absent(path, state)
+        file = file.resolved(state)
         if file.params.create_only and not missing:
             file = msgspec.structs.replace(file, content=None)
             state = msgspec.structs.replace(state, unreadable=False)
@@ -354,7 +377,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
     ) -> Sequence[NamedWarning]:
         if not diff.steps:
             return []
-        general = file.permissions.write_warnings(file.path, state, ctx)
+        general = file.resolved(state).permissions.write_warnings(file.path, state, ctx)
         full_disk = self._check_space(file, state, ctx)
         return [*general, *full_disk, *self._content_warnings(file, state, ctx)]
 
@@ -403,7 +426,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
         """Hide the content if the file holds a secret, or it is, was or will be private."""
-        private = state.private or is_private_mode(file.permissions.mode) or file.has_private_source
+        mode = file.resolved(state).permissions.mode
+        private = state.private or is_private_mode(mode) or file.has_private_source
         return [
             redact_content(change, ctx, private=private, show_diff=file.params.show_diff)
             if change.path == file.path and file.content is not None
@@ -479,6 +503,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Remove the file, or write it atomically and set its permissions."""
+        file = file.resolved(state)
         is_new_program = state.kind == "missing" and (file.content or EMPTY).executable
         if is_new_program and file.permissions.mode is None:
             executable = msgspec.structs.replace(file.permissions, mode=0o755)
@@ -515,7 +540,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
             await expect_valid(file.params.validate, state.real_path, content, ctx, permissions)
-            await permissions.take_over(state, ctx)
+            mode = await permissions.prepare_write(state, ctx)
             if not (permissions or hand_over or has_leftover(state)):  # verify only the content
                 verify = digest_script(path)
                 result, sent = await put_content(path, content, None, ctx, then=verify, old=state)
@@ -525,14 +550,14 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
                 after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
                 return Applied(state=after, message=message)
             if permissions.owner is None and permissions.group is None:
-                verify = hand_over + self.inspect_script(file, ctx)
-                result, sent = await put_content(
-                    path, content, permissions.mode, ctx, then=verify, old=state
-                )
-                if hand_over and result is None:
+                finish = hand_over
+                if mode is None and permissions.mode not in (None, state.mode):
+                    finish += f"chmod {permissions.mode:04o} {quote_path(path)}\n"
+                verify = finish + self.inspect_script(file, ctx)
+                result, sent = await put_content(path, content, mode, ctx, then=verify, old=state)
+                if finish and result is None:
                     result = await ctx.exec(verify, short=True)
                 return _applied(file, result and self.parse(file, result), with_sent(message, sent))
-            mode = permissions.mode_before_chown(state)
             _, sent = await put_content(path, content, mode, ctx, old=state)
             message = with_sent(message, sent)
         script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"

@@ -103,7 +103,7 @@ from preflight.modules.transfers.tree import (
     Tree,
     without_excluded,
 )
-from preflight.project.parsing.modes import parse_mode
+from preflight.project.parsing.modes import RelativeMode, parse_mode
 from preflight.system import packed
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.threads import run_in_thread
@@ -128,7 +128,8 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     build: bool = False
     """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
     mode: Mode | int | None = None
-    """POSIX only: the mode of all files, [in octal or symbolic](file.md#symbolic-modes)."""
+    """POSIX only: the mode of all files, [in octal or symbolic](file.md#symbolic-modes), but not
+    relative like `+x`."""
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None
@@ -143,7 +144,10 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             expect_absolute(self.dest)
         if any("\n" in path for path in (self.dest, self.remote_src or "")):
             raise ValueError("dest and remote_src cannot contain a line break")
-        parse_mode(self.mode)
+        if isinstance(mode := parse_mode(self.mode), RelativeMode):
+            problem = f"mode {mode.text} is relative, but sync gives all files the same mode"
+            fix = f'write the whole mode, such as "{mode.applied_to(0o644):04o}"'
+            raise ValueError(f"{problem}: {fix}")
 
 
 class SyncState(NamedTuple):

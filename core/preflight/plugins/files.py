@@ -24,6 +24,7 @@ from preflight.plugins.file_rules import SCANNED_BYTES, FileRules
 from preflight.plugins.privacy import is_windows, quote_path
 from preflight.plugins.protocol import CopyParams, PutFileParams
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
+from preflight.project.parsing.modes import leaves_reading_open
 from preflight.scripting.posix import FOLLOW, IS_MISSING
 from preflight.system import packed
 
@@ -115,7 +116,7 @@ async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskCo
         with TemporaryDirectory() as folder:
             source = await asyncio.to_thread(_saved_in, folder, data)
             await ctx.run_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
-    if params.mode is None:
+    if leaves_reading_open(params.mode):
         await FileRules.of(ctx).warn_if_exposed(params.path, _head(data), ctx)
 
 

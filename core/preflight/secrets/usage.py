@@ -15,7 +15,7 @@ from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.nested import TextJoiner, texts_in
-from preflight.project.parsing.modes import known_mode
+from preflight.project.parsing.modes import fixed_bits, leaves_reading_open
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.templating.scope import SECRET_NAME, Scope
@@ -95,7 +95,11 @@ def world_readable_warnings(
     if not entries:
         return []
     hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
-    with_mode = {str(task.params.get("dest")) for task in playbook.tasks if task.params.get("mode")}
+    with_mode = {
+        str(task.params.get("dest"))
+        for task in playbook.tasks
+        if not leaves_reading_open(task.params.get("mode") or None)
+    }
     private = tuple(_private_folders(playbook))
     remaining = [
         task
@@ -130,8 +134,8 @@ def _private_folders(playbook: Playbook) -> Iterator[str]:
     """
     for task in playbook.tasks:
         is_plain = task.when is None and task.for_each is None and task.action is None
-        mode = known_mode(task.params.get("mode"), is_folder=True)
-        is_private = mode is not None and not mode & stat.S_IRWXO
+        denied = fixed_bits(task.params.get("mode"), is_folder=True).denied
+        is_private = denied & stat.S_IRWXO == stat.S_IRWXO
         if task.module == "directory" and is_plain and is_private:
             yield str(task.params.get("path")).rstrip("/") + "/"
 
@@ -143,7 +147,8 @@ def _has_default_mode(task: TaskSpec, with_mode: Collection[str]) -> bool:
         creates = create not in (None, False, "no") and task.params.get("ensure") != "absent"
         return creates and path not in with_mode and not _DRIVE.match(path)
     dest = str(task.params.get("dest"))
-    return task.module == "file" and task.params.get("mode") is None and not _DRIVE.match(dest)
+    is_open = leaves_reading_open(task.params.get("mode"))
+    return task.module == "file" and is_open and not _DRIVE.match(dest)
 
 
 def is_mandatory(task: TaskSpec) -> bool:

@@ -17,6 +17,7 @@ from preflight.modules import BUILTINS, is_builtin
 from preflight.modules.support.builtin import Builtin
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.project.parsing.modes import modes_contradict
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.scope import has_template
 from preflight.warnings import NamedWarning, Warn
@@ -103,6 +104,8 @@ def _contradicts(claim: Claim, earlier: _Earlier, stretch: int) -> bool:
     if claim.partial or earlier.claim.partial:
         whole, part = sorted((claim, earlier.claim), key=lambda claim: claim.partial)
         return not whole.partial and bool(_members(whole)) and not _members(part) <= _members(whole)
+    if (claim.subject[0], claim.aspect) == ("path", repr("mode")):  # u+x and g+w go together
+        return modes_contradict(claim.value, earlier.claim.value)
     return claim.value != earlier.claim.value and str(claim.value) != str(earlier.claim.value)
 
 

@@ -6,6 +6,7 @@ import posixpath
 import re
 import shlex
 from collections.abc import Iterator
+from stat import S_ISGID
 
 import msgspec
 
@@ -81,6 +82,7 @@ if [ $kind = missing ]; then
     add "non_directory=$levels"
   else
     [ -w "${dir:-/}" ] || unwritable $levels
+    [ ! -g "$dir/" ] || add in_setgid_folder=yes
   fi
 else
   dir=${p%/*}
@@ -198,6 +200,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     staging_folders: tuple[str, ...] = ()  # the names of unfinished transfers in its real folder
     free_bytes: int | None = None  # on its disk; only if asked for, and the content differs
     missing_parents: bool = False
+    new_folder_mode: int = 0o755  # what mkdir would give a missing path; only if asked for
     heir: str = ""  # of a missing path; see the module homes
     heir_name: str = ""
     dangling_link: str = ""  # the path or an ancestor
@@ -233,6 +236,7 @@ def path_script(
     staging_folders: bool = False,
     free_space: bool = False,
     private_folder: bool = False,
+    new_folder_mode: bool = False,
     isolated: bool = False,
 ) -> str:
     """Return the script that inspects ``path``, and its content if ``sha256`` is expected.
@@ -255,6 +259,8 @@ def path_script(
     if private_folder:
         lines.append(_PRIVATE_FOLDER)
     lines.append(_KIND)
+    if new_folder_mode:
+        lines.append('[ $kind != missing ] || add "umask=$(umask)"')
     if sha256:
         lines += [_HASH, _STAT, _CONTENT]
     elif stat:
@@ -286,6 +292,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
     mode, uid, gid, owner, group = padded(values.get("stat", "").split(":"), 5)
     check_access = "assume_access" not in values
     free_kib = values.get("free_kib", "")
+    inherited_bits = S_ISGID if "in_setgid_folder" in values else 0
 
     def ancestor(key: str) -> str:
         if key not in values:
@@ -311,6 +318,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         staging_folders=tuple(values.get("staging_folders", "").split("/")),
         free_bytes=int(free_kib) * 1024 if free_kib.isdigit() else None,
         missing_parents="missing_parents" in values,
+        new_folder_mode=0o777 & ~int(values.get("umask", "022"), 8) | inherited_bits,
         heir=values.get("heir", ""),
         heir_name=values.get("heir_name", ""),
         dangling_link=ancestor("dangling_link"),

@@ -15,7 +15,7 @@ from preflight.modules.paths.homes import HAND_OVER, shown_owner
 from preflight.modules.paths.inspection import NO_NAME, PathState, link_warnings
 from preflight.modules.support.params import Account, as_text, quote_path
 from preflight.modules.support.script_output import assign, expect
-from preflight.project.parsing.modes import parse_mode
+from preflight.project.parsing.modes import RelativeMode, parse_mode
 from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
 from preflight.warnings import NamedWarning, Warn
 
@@ -74,9 +74,13 @@ def _may_hand_over(state: PathState) -> bool:
 
 
 class Permissions(msgspec.Struct, frozen=True, kw_only=True):
-    """Desired permissions; ``None`` leaves one unchanged. Owner and group are names or IDs."""
+    """Desired permissions; ``None`` leaves one unchanged. Owner and group are names or IDs.
+
+    With a ``relative_mode``, ``mode`` is ``None`` until :meth:`resolved` has computed it.
+    """
 
     mode: int | None = None
+    relative_mode: RelativeMode | None = None
     owner: str | None = None
     group: str | None = None
 
@@ -90,14 +94,35 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         is_folder: bool = False,
     ) -> Permissions:
         """Convert a task's params."""
+        parsed = parse_mode(mode, is_folder=is_folder)
         return cls(
-            mode=parse_mode(mode, is_folder=is_folder),
+            mode=parsed if isinstance(parsed, int) else None,
+            relative_mode=parsed if isinstance(parsed, RelativeMode) else None,
             owner=None if owner is None else as_text(owner),
             group=None if group is None else as_text(group),
         )
 
     def __bool__(self) -> bool:
-        return (self.mode, self.owner, self.group) != (None, None, None)
+        return (self.mode, self.relative_mode, self.owner, self.group) != (None, None, None, None)
+
+    def resolved(self, state: PathState, new_mode: int, *, replaced: bool = False) -> Permissions:
+        """Apply a relative mode to the mode that the path would have without it.
+
+        That is ``new_mode`` for a missing path. A file that changes hands loses setuid and setgid.
+        """
+        if self.relative_mode is None:
+            return self
+        start = new_mode if state.kind == "missing" else state.mode
+        keeps_owner = self._has_owner(state) and not (replaced and state.is_foreign)
+        if state.kind == "file" and not (keeps_owner and self._has_group(state)):
+            start &= ~(stat.S_ISUID | stat.S_ISGID)
+        return msgspec.structs.replace(self, mode=self.relative_mode.applied_to(start))
+
+    def _has_owner(self, state: PathState) -> bool:
+        return self.owner in (None, state.owner, state.uid)
+
+    def _has_group(self, state: PathState) -> bool:
+        return self.group in (None, state.group, state.gid)
 
     def diff(self, path: str, state: PathState, *, replaced: bool = False) -> list[Change]:
         """Return the differences; raise :class:`TargetError` if this account cannot fix them.
@@ -115,12 +140,12 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
                 problem = f"cannot change the mode of {path}, which belongs to {state.owner}"
                 raise TargetError(f"{problem}: {_HINT}")
             add("mode", f"{state.mode:04o}", f"{self.mode:04o}")
-        has_owner = self.owner in (None, state.owner, state.uid)
+        has_owner = self._has_owner(state)
         if state.cannot_chown and (replaced or not has_owner):
             raise TargetError(f"only root can change the owner of {path} to {self.owner}: {_HINT}")
         if self.owner is not None and not has_owner:
             add("owner", state.owner, self.owner)
-        if self.group is not None and self.group not in (state.group, state.gid):
+        if self.group is not None and not self._has_group(state):
             add("group", state.group, self.group)
         return changes
 
@@ -220,13 +245,28 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if result.text.strip() and self.owner is None:
             ctx.warn(owner_warning(path, state.owner))
 
-    def mode_before_chown(self, state: PathState) -> int | None:
-        """Return the mode to write a file with, so that it is safe until :meth:`apply_script`."""
+    async def prepare_write(self, state: PathState, ctx: TaskContext) -> int | None:
+        """Return the mode to write a file with, so that it is safe until :meth:`apply_script`.
+
+        Writing with a mode drops a file's ACL, which a relative mode must keep, as chmod does. So
+        such a file is written without one, after it has lost the rights that the mode takes away.
+        """
+        await self.take_over(state, ctx)
+        mode = self._mode_before_chown(state)
+        if mode is None or self.relative_mode is None or state.kind != "file":
+            return mode
+        if state.mode & ~mode:
+            script = Permissions(mode=state.mode & mode).apply_script(state.real_path)
+            error = f"cannot set the permissions of {state.real_path}"
+            expect(await ctx.exec(script, short=True), error)
+        return None
+
+    def _mode_before_chown(self, state: PathState) -> int | None:
         if self.mode is None:
             return None
-        if self.group not in (None, state.group, state.gid):
+        if not self._has_group(state):
             return mode_for_other_group(self.mode)
-        if self.owner not in (None, state.owner, state.uid):
+        if not self._has_owner(state):
             return self.mode & 0o777  # setuid is meant for the new owner
         return self.mode
 

@@ -291,7 +291,7 @@ async def test_template_error_names_its_file(bench: Workbench) -> None:
         ({"dest": "/x", "src": "a", "content": "b"}, "mutually exclusive"),
         ({"dest": "~/x", "content": "b"}, "which are not expanded"),
         ({"dest": "/x/", "content": "b"}, "names a folder"),
-        ({"dest": "/x", "mode": "u+x"}, 'such as "0744"'),
+        ({"dest": "/x", "mode": "a+X,u+x"}, "second run"),
         ({"dest": "/x", "mode": 888}, "octal"),
         ({"dest": "/x", "mod": "0644"}, "did you mean 'mode'"),
         ({}, "'dest' is missing"),

@@ -82,6 +82,8 @@ def test_secrets_in_plugin_config(tmp_path: Path) -> None:
         ({"content": "{{ facts.hostname ~ secret('b') }}"}, True),
         ({"content_template": "key.j2"}, True),
         ({"content": "secret:a", "mode": "0644"}, False),
+        ({"content": "secret:a", "mode": "+x"}, True),
+        ({"content": "secret:a", "mode": "go-r"}, False),
         ({"content": "{{ item.name }}, a secret word"}, False),
         ({"content": "secret:a", "dest": "C:\\key"}, False),
         ({"ensure": "absent"}, False),

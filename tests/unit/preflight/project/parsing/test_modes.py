@@ -10,10 +10,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from preflight.project.parsing.modes import known_mode, parse_mode
+from preflight.project.parsing.modes import RelativeMode, known_mode, parse_mode
 from tests.support.site import Site
 
 STARTS = (0, 0o7777, 0o644, 0o755, 0o010, 0o6600)
+EVERYDAY = ["+x", "a+x", "u+x", "g+w", "go-w", "+w", "-w", "u=rwX,g=rX,o=", "u+rwx,g-w", "a-x+X"]
 
 
 def generated_modes(count):
@@ -31,50 +32,67 @@ def generated_modes(count):
     return [",".join(clause() for _ in range(chance.randint(1, 4))) for _ in range(count)]
 
 
+def result(text, start, is_folder=False):
+    mode = parse_mode(text, is_folder=is_folder)
+    return mode.applied_to(start) if isinstance(mode, RelativeMode) else mode
+
+
+def is_accepted(text, is_folder):
+    try:
+        parse_mode(text, is_folder=is_folder)
+    except ValueError:
+        return False
+    return True
+
+
+@pytest.fixture
+def usual_umask():
+    former = os.umask(0o022)
+    yield
+    os.umask(former)
+
+
 @pytest.mark.skipif(sys.platform == "win32", reason="Ansible needs POSIX")
 @pytest.mark.parametrize("kind", [stat.S_IFREG, stat.S_IFDIR])
-def test_a_mode_is_accepted_exactly_if_ansible_always_gives_the_same_result(kind):
+def test_a_mode_gives_what_ansible_gives(kind, usual_umask):
     module = pytest.importorskip("ansible.module_utils.basic").AnsibleModule
+    is_folder = kind == stat.S_IFDIR
 
-    def ansible(text, start, umask):
-        former = os.umask(umask)
-        try:
-            return module._symbolic_mode_to_octal(SimpleNamespace(st_mode=kind | start), text)
-        finally:
-            os.umask(former)
+    def ansible(text, start):
+        return module._symbolic_mode_to_octal(SimpleNamespace(st_mode=kind | start), text)
 
-    accepted = 0
-    for text in generated_modes(300):
-        results = {ansible(text, start, umask) for start in STARTS for umask in (0, 0o22, 0o777)}
-        if len(results) == 1:
-            assert {parse_mode(text, is_folder=kind == stat.S_IFDIR)} == results, text
-            accepted += 1
+    for text in EVERYDAY + generated_modes(300):
+        expected = [ansible(text, start) for start in STARTS]
+        if is_accepted(text, is_folder):
+            assert [result(text, start, is_folder) for start in STARTS] == expected, text
         else:
-            usual = ansible(text, 0o755 if kind == stat.S_IFDIR else 0o644, 0o22)
-            with pytest.raises(ValueError, match=f'such as "{usual:04o}"'):
-                parse_mode(text, is_folder=kind == stat.S_IFDIR)
-    assert 50 < accepted < 250
+            assert [ansible(text, once) for once in expected] != expected, text
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs GNU chmod")
-@pytest.mark.parametrize(
-    "text", ["u=rw,g=r,o=r", "u=rwx,go=rx", "u=rwx,go=rX", "a=r,u+w", "ug=rwxs,o=", "a=rwxt", "a="]
-)
-def test_a_mode_gives_what_chmod_gives(tmp_path, text):
-    file = tmp_path / "file"
-    file.touch()
-    subprocess.run(["chmod", text, file], check=True)
-    assert parse_mode(text) == stat.S_IMODE(file.stat().st_mode)
+@pytest.mark.parametrize("is_folder", [False, True])
+def test_a_mode_gives_what_chmod_gives_once_and_twice(tmp_path, is_folder, usual_umask):
+    paths = {tmp_path / str(start): start for start in STARTS}
+    for path in paths:
+        path.mkdir() if is_folder else path.touch()
+    compared = 0o1777 if is_folder else 0o7777  # GNU's = spares a directory's setuid and setgid
+    for text in ["+X", "a+rX", *EVERYDAY, *generated_modes(100)]:
+        if not is_accepted(text, is_folder):
+            continue
+        for path, start in paths.items():
+            path.chmod(start)
+        subprocess.run(["chmod", "--", text, *paths], check=True)
+        for path, start in paths.items():
+            ours = result(text, start, is_folder)
+            assert ours & compared == path.stat().st_mode & compared, (text, oct(start))
+            assert result(text, ours, is_folder) == ours
+            path.chmod(0o700)
 
 
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        (
-            "+x",
-            'depends on the mode that the file already has: write the whole mode, such as "0755"',
-        ),
-        ("a=,+x", "depends on the umask"),
+        ("a+X,u+x", "could change the file again in a second run"),
         ("u=rw,g=u,o=", "must be a symbolic mode such as u=rw,go=r, or an octal mode"),
         ("u=rw,", "must be a symbolic mode"),
     ],
@@ -103,9 +121,11 @@ def test_modules_take_symbolic_modes(tmp_path):
     assert modes == [0o750, 0o640, 0o711]
     site.run("check", "site.yml", "--exit-code")
 
-    site.playbook({"download": {"url": "http://127.0.0.1:9/a", "dest": "/a", "mode": "u=rw,go="}})
-    site.run("validate", "site.yml")
-    site.edit("site.yml", "u=rw,go=", "a+x")
+    site.edit("site.yml", "u=rwx,go=x", "a+x")
     assert 'such as "0755"' in site.run("validate", "site.yml", code=2)
+    site.playbook(*({"file": {"dest": "/a", "mode": mode}} for mode in ("0755", "u+x", "g+w")))
+    site.run("validate", "site.yml", "--strict")
+    site.edit("site.yml", "0755", "0644")
+    assert "both set the 'mode'" in site.run("validate", "site.yml", "--strict", code=2)
     site.playbook({"directory": {"path": "/a", "mode": "u=rwx,go=r"}})
     assert 'write "0755"' in site.run("validate", "site.yml", "--strict", code=2)

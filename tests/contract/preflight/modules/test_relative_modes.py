@@ -1,0 +1,127 @@
+"""Modes such as +x, which change the mode that a path has."""
+
+import os
+import shutil
+import stat
+import subprocess
+
+import pytest
+
+from preflight.errors import ModuleError
+from preflight.warnings import Warn
+from tests.support.content import CHECKSUM, web
+
+__all__ = ["web"]
+
+
+def mode_of(path):
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+def shown_modes(check):
+    return [(each.before, each.after) for each in check.changes if each.path.endswith("(mode)")]
+
+
+def existing(bench, mode, name="file"):
+    path = bench.folder / name
+    path.write_text("old")
+    path.chmod(mode)
+    return path
+
+
+@pytest.mark.parametrize("content", [{}, {"content": "new"}])
+@pytest.mark.parametrize(
+    ("before", "mode", "after"),
+    [(None, "+x", "0755"), ("0600", "u+x", "0700"), ("0764", "u=rwX,g=rX,o=", "0750")],
+)
+async def test_file(bench, content, before, mode, after):
+    path = existing(bench, int(before, 8)) if before else bench.folder / "file"
+    check = await bench.converge("file", dest=str(path), mode=mode, **content)
+    assert (shown_modes(check), mode_of(path)) == ([(before, after)], int(after, 8))
+
+
+async def test_new_file_starts_executable_if_its_source_is(bench):
+    existing(bench, 0o755, "source")
+    await bench.converge("file", dest=str(bench.folder / "a"), src="source", mode="u=rwX,g=rX,o=")
+    assert mode_of(bench.folder / "a") == 0o750
+
+
+async def test_directory_starts_from_what_mkdir_gives(bench):
+    bench.folder.chmod(0o2755)
+    plain, shared = bench.folder / "plain", bench.folder / "a" / "shared"
+    await bench.converge("directory", path=str(plain))
+    check = await bench.converge("directory", path=str(shared), mode="g+w")
+    assert mode_of(shared) == mode_of(plain) | 0o020
+    assert shown_modes(check) == [(None, f"{mode_of(shared):04o}")]
+    shared.chmod(0o777)
+    await bench.converge("directory", path=str(shared), mode="go-w")
+    assert mode_of(shared) == 0o755
+
+
+@pytest.mark.parametrize("via", ["target", "controller"])
+async def test_download(bench, web, via):
+    args = {"url": web.url, "via": via, "checksum": CHECKSUM, "mode": "+x,g-r"}
+    for path, after in ((bench.folder / "new", 0o715), (existing(bench, 0o640), 0o711)):
+        check = await bench.converge("download", dest=str(path), **args)
+        assert (mode_of(path), shown_modes(check)[0][1]) == (after, f"{after:04o}")
+
+
+@pytest.mark.parametrize("before", [None, 0o644, 0o755])
+async def test_takes_no_more_round_trips_than_an_octal_mode(bench, before):
+    counts = []
+    for mode in ("0755", "+x"):
+        path = existing(bench, before, mode) if before else bench.folder / mode
+        bench.target.exec_count = bench.target.put_count = 0
+        await bench.converge("file", dest=str(path), content="new", mode=mode)
+        counts.append((bench.target.exec_count, bench.target.put_count))
+    assert counts[0] == counts[1]
+
+
+@pytest.mark.parametrize("before", [None, 0o644])
+async def test_new_content_is_never_more_readable_than_in_the_end(bench, monkeypatch, before):
+    path = existing(bench, before) if before else bench.folder / "file"
+    put_file, on_arrival = bench.target.put_file, []
+
+    async def watched(*args, **options):
+        await put_file(*args, **options)
+        on_arrival.append(mode_of(path))
+
+    monkeypatch.setattr(bench.target, "put_file", watched)
+    check = await bench.converge("file", dest=str(path), content="sesame", mode="u+x,go-r")
+    assert [mode & ~0o700 for mode in on_arrival] == [0]
+    assert "sesame" not in repr(check.redacted)
+
+
+async def test_rejected_content_leaves_the_mode(bench):
+    path = existing(bench, 0o644)
+    with pytest.raises(ModuleError, match="validation"):
+        await bench.apply("file", dest=str(path), content="x", mode="o=", validate=["false", "%s"])
+    assert mode_of(path) == 0o644
+
+
+@pytest.mark.parametrize(("mode", "warns"), [("+x", True), ("a+r", False), ("o=", False)])
+async def test_private_source_warns_unless_the_mode_says_who_reads(bench, mode, warns):
+    existing(bench, 0o600, "source")
+    events = []
+    bench.change_context(emit=events.append)
+    check = await bench.check("file", dest=str(bench.folder / "a"), src="source", mode=mode)
+    assert (Warn.PRIVATE_SOURCE.value in repr(events)) == warns
+    assert (check.redacted[0].after == "old") == (mode == "a+r")
+
+
+@pytest.mark.skipif(not shutil.which("setfacl"), reason="needs setfacl")
+async def test_replaced_file_keeps_its_acl(bench):
+    path = existing(bench, 0o600)
+    subprocess.run(["setfacl", "-m", "u:12345:r", path], check=True)
+    await bench.converge("file", dest=str(path), content="new", mode="u+x")
+    acl = subprocess.check_output(["getfacl", "-cn", path], text=True).split()
+    assert acl == ["user::rwx", "user:12345:r--", "group::---", "mask::r--", "other::---"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.parametrize("content", [{}, {"content": "new"}])
+@pytest.mark.parametrize(("owner", "after"), [(0, 0o4755), (12345, 0o755)])
+async def test_setuid_does_not_pass_to_a_new_owner(bench, content, owner, after):
+    path = existing(bench, 0o4744)
+    await bench.converge("file", dest=str(path), mode="+x", owner=owner, **content)
+    assert mode_of(path) == after
