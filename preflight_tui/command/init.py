@@ -43,9 +43,10 @@ warnings:
   lost_backslashes: error
   never_tag: error
   newer_commit: error
+  secret_as_text: error
+  # For these two, sync leaves a colleague's Git-ignored files alone, and the run goes on.
   older_version: error
   others_files_deleted: error
-  secret_as_text: error
 
 inventory:
   vars_dir: .  # read group_vars/ and host_vars/, if you add them

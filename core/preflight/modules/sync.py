@@ -191,17 +191,14 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         if params.src and not params.build:
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
-        if ignored and params.delete:
             goal = goal._replace(kept=await ignored.find_kept(ctx))
-            if _has_only_placeholder(source) and await ignored.may_be_emptied():
+            if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
                 goal = goal._replace(has_excluded_placeholder=True)
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))
             goal = goal._replace(postponed=postponed)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         found = await inspect_folder(goal, dest, permissions, ctx)
-        if ignored:
-            await ignored.warn_of_undoing(found, ctx)
         is_apply = ctx.is_first_check or not ctx.dry_run
         if ignored and is_apply and not found.plan.changes_content:  # no change may follow
             await ignored.record(found, ctx)

@@ -309,6 +309,21 @@ async def compare(
     return Comparison(goal, dest, permissions, plan, build, moved, old_digests, left)
 
 
+async def find_differing(goal: Goal, dest: Tree, ctx: TaskContext) -> dict[str, str]:
+    """Return the digests of the files that ``dest`` lacks, or has with other content.
+
+    :func:`compare` needs the same checksums, so this adds no work on the target.
+    """
+    items = _without_kept(goal.select(dest), goal, dest)
+    await fill_digests(dest, _same_size(items, dest), ctx)
+    return {
+        name: entry.sha256
+        for name, (entry, _, _) in items.items()
+        if entry.kind == "file"
+        if name not in dest.entries or dest.entries[name].sha256 != entry.sha256
+    }
+
+
 def _same_size(items: Items, dest: Tree) -> list[str]:
     return [
         name

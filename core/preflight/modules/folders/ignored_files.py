@@ -1,8 +1,8 @@
 """Keep one checkout from undoing what another has done to the films that Git ignores.
 
-The rule: a checkout deletes only a version that it has applied, and warns before it brings back a
-version that another checkout has replaced or removed. Two records supply the facts. Only an apply
-adds to them, even one that changes nothing:
+The rule: a checkout deletes only a version that it has applied. If it has a version that another
+checkout has replaced or removed, ``undoing.py`` decides. Two records supply the facts. Only an
+apply adds to them, even one that changes nothing:
 
 - The target's note has the history of each ignored file. A log that the player wrote is not in it,
   and is deleted. Where there is no note yet, any ignored file may be a film.
@@ -25,8 +25,9 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
-from preflight.modules.folders.comparison import Comparison
+from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
+from preflight.modules.folders.undoing import named, of_removal, of_replacement
 from preflight.modules.transfers.deletion import is_content, is_placeholder
 from preflight.modules.transfers.digests import digests_known_since
 from preflight.modules.transfers.goal import Goal
@@ -47,11 +48,9 @@ from preflight.notes.ignored_files import (
 from preflight.sources.digests import DIGESTS
 from preflight.sources.git_ignored import Ignored
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
-from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 
-_NAMED_FILES = 3
 _DOUBTFUL = History(is_doubtful=True)
 
 
@@ -87,37 +86,43 @@ class IgnoredFiles:
             own = await self._checkout_id(create=True)
             self._whole = IgnoredFolder(self._source, self._dest, own, self._synced)
 
-    async def warn_of_undoing(self, found: Comparison, ctx: TaskContext) -> None:
-        """Warn if the plan undoes what another checkout has applied."""
-        self._changes_content = found.plan.changes_content
+    async def find_kept(self, ctx: TaskContext) -> frozenset[str]:
+        """Return the files that the task must leave alone, and warn of what it leaves or undoes."""
+        if ctx.transfers.has_old_review:
+            return frozenset()
+        surplus = self._surplus(ctx) if self._goal.delete else set[str]()
         if self._whole:
-            await self._whole.warn_of_undoing(found, ctx)
-            return
-        older = await self._older_versions(found, ctx)
-        removed = {name for name, history in older.items() if history.version == REMOVED}
-        if replaced := older.keys() - removed:
-            ctx.warn(_replaced_warning(self._goal, replaced))
-        if removed:
-            ctx.warn(_removed_warning(self._goal, removed))
+            return await self._whole.find_kept(self._goal, surplus, ctx)
+        kept = await self._kept_from_upload(ctx) | await self._kept_from_deletion(surplus, ctx)
+        self._superseded = set(map(self._fold, kept))
+        return kept
 
-    async def _older_versions(self, found: Comparison, ctx: TaskContext) -> dict[str, History]:
+    async def _kept_from_upload(self, ctx: TaskContext) -> frozenset[str]:
+        older = await self._older_versions(ctx)
+        removed = {name for name, history in older.items() if history.version == REMOVED}
+        kept = of_replacement(self._goal, older.keys() - removed).settle(ctx)
+        return kept | of_removal(self._goal, removed).settle(ctx)
+
+    async def _older_versions(self, ctx: TaskContext) -> dict[str, History]:
         """Return the uploads whose version another checkout has replaced or removed."""
-        uploads = [name for name in found.plan.steps.moves if self._is_ignored(name)]
+        if not (self._ignored and self._ignored.names):
+            return {}
+        differing = await find_differing(self._goal, self._dest, ctx)
+        uploads = [name for name in differing if self._is_ignored(name)]
         if not uploads or not (note := await self._read_note(ctx)):
             return {}
-        own, items = await self._checkout_id(create=False), self._goal.select(self._dest)
+        own = await self._checkout_id(create=False)
         older: dict[str, History] = {}
         for name in uploads:
             history = note.get(self._key(name))
-            if history and version_of(items[name].entry.sha256) in history.former:
+            if history and version_of(differing[name]) in history.former:
                 has_applied_latest = self._applied.get(self._fold(name)) == history.version
                 if not (has_applied_latest or (own and history.checkout == own)):
                     older[name] = history
         return older
 
-    async def find_kept(self, ctx: TaskContext) -> frozenset[str]:
-        """Return the files that ``delete`` must leave, and warn of them."""
-        if self._whole or ctx.transfers.has_old_review or not (surplus := self._surplus(ctx)):
+    async def _kept_from_deletion(self, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
+        if not surplus:
             return frozenset()
         note = await self._read_note(ctx)
         histories = {
@@ -133,7 +138,6 @@ class IgnoredFiles:
                 problem = ignored.problem
             elif note is None:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
-        self._superseded.update(map(self._fold, kept))
         if kept:
             ctx.warn(_kept_warning(self._goal, kept, problem))
         if self._removable and self._has_only_tracked_content():
@@ -152,6 +156,7 @@ class IgnoredFiles:
 
     async def announce(self, found: Comparison, ctx: TaskContext) -> None:
         """Protect the files of a plan that is about to be carried out, as it could fail halfway."""
+        self._changes_content = found.plan.changes_content
         if self._ignored is None or (self._synced.has_note and not self._ignored.names):
             return
         uploads = [name for name in found.plan.steps.moves if self._is_ignored(name)]
@@ -353,26 +358,6 @@ def _files(tree: Tree) -> Iterator[str]:
     return (name for name, entry in tree.entries.items() if entry.kind == "file")
 
 
-def _replaced_warning(goal: Goal, replaced: Collection[str]) -> NamedWarning:
-    """Removing the copy is no fix here: it would delete the film where it is not yet replaced."""
-    names = first_few(sorted(replaced), _NAMED_FILES)
-    on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.OLDER_VERSION)
-    return Warn.OLDER_VERSION.saying(
-        f"sync brings back a version of {names} that another checkout has replaced in {goal.path}: "
-        f"put the new version into {goal.origin}, from your colleague or with preflight fetch; "
-        f"to go back on purpose, {on_purpose}"
-    )
-
-
-def _removed_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
-    names = first_few(sorted(removed), _NAMED_FILES)
-    on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.OLDER_VERSION)
-    return Warn.OLDER_VERSION.saying(
-        f"sync brings back {names}, which another checkout has removed from {goal.path}: remove "
-        f"your copy in {goal.origin}; to go back on purpose, {on_purpose}"
-    )
-
-
 def _not_noted_warning(goal: Goal) -> NamedWarning:
     problem = f"cannot note on the target which files were applied to {goal.path}"
     risk = "another checkout could delete or replace them"
@@ -381,7 +366,7 @@ def _not_noted_warning(goal: Goal) -> NamedWarning:
 
 
 def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
-    names = first_few(sorted(removed), _NAMED_FILES)
+    names = named(removed)
     on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.FOLDER_EMPTIED)
     return Warn.FOLDER_EMPTIED.saying(
         f"the source {goal.origin} has none of its Git-ignored files left, so delete removes "
@@ -390,7 +375,7 @@ def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
 
 
 def _kept_warning(goal: Goal, kept: Collection[str], git_problem: str) -> NamedWarning:
-    names = first_few(sorted(kept), _NAMED_FILES)
+    names = named(kept)
     cause = "Git ignores"
     if git_problem:
         cause = f"Git could not say ({git_problem}) whether it ignores"

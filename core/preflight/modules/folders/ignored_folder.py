@@ -1,12 +1,13 @@
-"""Warn before ``delete`` undoes a colleague's work in a folder that Git ignores as a whole.
+"""Find a colleague's work that ``delete`` would undo in a folder that Git ignores as a whole.
 
 Such a source may hold films, or the output of a build, and nothing tells the two apart. So it is
-mirrored, with a warning if that deletes a file which only other checkouts have applied. A log that
-the player wrote, or a file from before the note, was applied by nobody.
+mirrored, except that ``undoing.py`` decides in two cases:
 
-Another warning is for a source that is untouched since its last apply, although another checkout
-has applied other content since. It needs ``delete``, because without that several checkouts may
-each fill a part of the folder.
+- A file would be deleted that only other checkouts have applied. A log that the player wrote, or a
+  file from before the note, was applied by nobody.
+- The source is untouched since its last apply, although another checkout has applied other content
+  since. This needs ``delete``, because without it several checkouts may each fill a part of the
+  folder.
 """
 
 from __future__ import annotations
@@ -17,10 +18,9 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
-from preflight.modules.folders.comparison import Comparison
-from preflight.modules.transfers.deletion import is_content
+from preflight.modules.folders.comparison import Comparison, find_differing
+from preflight.modules.folders.undoing import is_forbidden, of_update, of_upload
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.goal import Goal
 from preflight.modules.transfers.names import fold_name
@@ -37,10 +37,7 @@ from preflight.notes.ignored_folder import (
     write_stored,
 )
 from preflight.sources.sync_memory import SyncedFolder
-from preflight.system.listing import first_few
-from preflight.warnings import NamedWarning, Warn
-
-_NAMED_FILES = 3
+from preflight.warnings import Warn
 
 
 class IgnoredFolder:
@@ -54,33 +51,38 @@ class IgnoredFolder:
         self._synced = synced
         self._stamp = _digest(source, with_times=True)
         self._stored: Stored | None = None
+        self._is_left_alone = False
 
-    async def warn_of_undoing(self, found: Comparison, ctx: TaskContext) -> None:
-        if await self._is_outdated(found, ctx):
-            ctx.warn(_outdated_warning(found.goal))
-        if _notes_names(ctx):
-            await self._warn_of_deletions(found, ctx)
+    async def find_kept(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
+        """Return the files to leave alone, and warn. ``delete`` would remove the ``surplus``."""
+        if outdated := await self._outdated(goal, surplus, ctx):
+            # Half of an old build would fit nothing, so it is all or none.
+            kept = of_update(goal, outdated | surplus).settle(ctx)
+            self._is_left_alone = bool(kept)
+            if kept:
+                return kept
+        return of_upload(goal, await self._of_others(surplus, ctx)).settle(ctx)
 
-    async def _is_outdated(self, found: Comparison, ctx: TaskContext) -> bool:
-        is_untouched = self._stamp == self._synced.source_stamp
-        if not (is_untouched and found.goal.delete and found.plan.changes_content):
-            return False
-        latest = (await self._read(ctx)).latest
+    async def _outdated(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> set[str]:
+        """Return what an untouched source would change after another checkout's update."""
+        if not goal.delete or self._stamp != self._synced.source_stamp:
+            return set()
+        changes = set(await find_differing(goal, self._dest, ctx))
+        if not is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
+            changes |= surplus
+        latest = (await self._read(ctx)).latest if changes else None
         if latest is None or latest.checkout == self._checkout:
-            return False
-        return latest.content != _digest(self._source, keep=found.goal.keep)
+            return set()
+        return changes if latest.content != _digest(self._source, keep=goal.keep) else set()
 
-    async def _warn_of_deletions(self, found: Comparison, ctx: TaskContext) -> None:
-        steps, entries = found.plan.steps, self._dest.entries
-        gone = (*steps.obstacles, *steps.removals)
-        files = [name for name in gone if name in entries and is_content(name, entries[name].kind)]
-        if not files:
-            return
+    async def _of_others(self, names: Collection[str], ctx: TaskContext) -> list[str]:
+        """Return those of the files that only other checkouts have applied."""
+        if not (names and _notes_names(ctx)):
+            return []
         stored = await self._read(ctx)
         groups = [each for each in stored.groups if self._checkout not in each.checkouts]
-        of_others = Keys.of(key for group in groups for key in group.files)
-        if lost := [name for name in files if self._key(name) in of_others]:
-            ctx.warn(_deletion_warning(found.goal, lost))
+        keys = Keys.of(key for group in groups for key in group.files)
+        return [name for name in names if self._key(name) in keys]
 
     async def record(
         self, now: Comparison, ctx: TaskContext, *, has_changed: bool
@@ -89,6 +91,8 @@ class IgnoredFolder:
 
         The note is not even read if the apply has changed nothing, and has no new names to note.
         """
+        if self._is_left_alone:
+            return self._synced
         synced = replace(self._synced, source_stamp=self._stamp)
         source = Keys.of(self._keys(self._source)) if _notes_names(ctx) else None
         names = hashlib.sha256(source.packed).hexdigest()[:16] if source else synced.noted_names
@@ -143,22 +147,3 @@ def _digest(source: Tree, *, with_times: bool = False, keep: Sequence[str] = ())
             entry = source.entries[name]
             digest.update(ascii((name, entry.sha256, entry.stamp if with_times else "")).encode())
     return digest.hexdigest()[:16]
-
-
-def _outdated_warning(goal: Goal) -> NamedWarning:
-    on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.OLDER_VERSION)
-    return Warn.OLDER_VERSION.saying(
-        f"sync undoes another checkout's update of {goal.path}, because {goal.origin} has not "
-        "changed since you last applied it: build it again, or get the new files; to go back on "
-        f"purpose, {on_purpose}"
-    )
-
-
-def _deletion_warning(goal: Goal, lost: Collection[str]) -> NamedWarning:
-    names, warning = first_few(sorted(lost), _NAMED_FILES), Warn.OTHERS_FILES_DELETED
-    return warning.saying(
-        f"delete removes {names} from {goal.path}, which only another checkout has applied. "
-        f"If {goal.origin} is the output of a build, add ignore_warnings: [{warning}] to the task. "
-        "If it holds films or the like, copy the missing files into it; to remove them on purpose, "
-        f"{Advice.IGNORE_WARNING.format(warning=warning)}"
-    )

@@ -36,7 +36,7 @@ class Goal(NamedTuple):
     build: str
     origin: str  # the source as the task names it
     is_pointer: Callable[[str, str], bool] | None  # of Git LFS, given an item's source and digest
-    kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not delete
+    kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
 

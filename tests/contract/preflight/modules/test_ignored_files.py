@@ -1,4 +1,4 @@
-"""A checkout deletes only the films that it has applied, and warns of undoing another's."""
+"""A checkout deletes only the films that it has applied, and undoes no other's unnoticed."""
 
 import json
 import os
@@ -9,6 +9,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.ignored_files import REMOVED, History, read_folder_note, write_folder_note
 from preflight.notes.ignored_folder import (
@@ -22,6 +23,7 @@ from preflight.notes.ignored_folder import (
 )
 from preflight.sources import digests
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
+from preflight.warnings.policy import WarningPolicy
 from tests.support.folders import read_tree, write_tree
 from tests.support.site import Site
 
@@ -71,8 +73,14 @@ def sync(bench, player):
     return run
 
 
-@pytest.mark.parametrize("seed", range(2))
-async def test_generated_histories(sync, bench, tmp_path, player, seed):
+def forbid(bench, *warnings):
+    gate = WarningGate()
+    gate.policy = WarningPolicy(dict.fromkeys(warnings, "error"))
+    bench.change_context(warning_gate=gate)
+
+
+@pytest.mark.parametrize(("seed", "is_strict"), [(0, False), (1, False), (0, True), (2, True)])
+async def test_generated_histories(sync, bench, tmp_path, player, seed, is_strict):
     random = Random(seed)
     checkouts = [clone(tmp_path / name) for name in "abc"]
     films, pages = ["1.mp4", "2.mp4", "en/3.mp4"], set()
@@ -102,9 +110,15 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed):
         old = {film for film in own if own[film] != playing.get(film) and (film, own[film]) in seen}
         older, kept = old - known, playing.keys() - own.keys() - known
         loses_all = not own and bool(playing.keys() - kept)
+        if is_strict:
+            forbid(bench, "older_version")
+            kept_too = older & playing.keys()
+            own = {film: own[film] for film in own.keys() - older}
+        else:
+            kept_too = set()
         is_check = random.random() < 0.2
         if not is_check:
-            before, playing = playing, {film: playing[film] for film in kept} | own
+            before, playing = playing, {film: playing[film] for film in kept | kept_too} | own
             by_stick = {
                 film: own[film] for film in sorted(own.keys() - old) if random.random() < 0.3
             }
@@ -119,7 +133,8 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed):
         assert {film: (player / film).read_bytes() for film in left & {*films}} == playing
         assert is_check or left == playing.keys() | pages
         assert ("delete leaves" in str(bench.lines)) == bool(kept)
-        assert ("brings back" in str(bench.lines)) == bool(older)
+        assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
+        assert ("does not bring back" in str(bench.lines)) == bool(older and is_strict)
         assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
 
 
@@ -245,6 +260,37 @@ async def test_error_of_git_deletes_nothing_in_doubt(sync, bench, tmp_path, play
     assert "dubious ownership" in str(bench.lines)
     monkeypatch.delenv("GIT_TEST_ASSUME_DIFFERENT_OWNER")
     assert await sync(fresh) == {"a.mp4"}
+
+
+async def test_strict_team_with_a_wholly_ignored_folder_loses_no_film(
+    sync, bench, tmp_path, player
+):
+    anna = clone(tmp_path / "anna", "a.mp4", "b.mp4", ignore=b"films/")
+    bob = clone(tmp_path / "bob", "c.mp4", ignore=b"films/")
+    for checkout in anna, bob, anna, bob:
+        forbid(bench, "older_version", "others_files_deleted")
+        write_tree(player, {"player.log": b""})
+        assert await sync(checkout) - {"c.mp4"} == {"a.mp4", "b.mp4"}
+    assert "delete leaves a.mp4, b.mp4 in" in str(bench.lines)
+    (anna / "films/b.mp4").unlink()
+    assert await sync(anna) == {"a.mp4", "c.mp4"}
+
+
+@pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
+async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, player, ignored):
+    anna, bob = (clone(tmp_path / name, f"{name}.js", ignore=b"films/") for name in ("anna", "bob"))
+    forbid(bench, "older_version", "others_files_deleted")
+    bench.change_context(ignored_warnings=ignored)
+    await sync(write_tree(anna, {"films/index.html": b"anna.js"}))
+    await sync(write_tree(bob, {"films/index.html": b"bob.js"}))
+    newer = read_tree(player)
+    assert ("anna.js" in newer) == (not ignored)
+    for _ in range(2):
+        await sync(anna)
+        assert read_tree(player) == newer
+    assert "sync keeps another checkout's update" in str(bench.lines)
+    await sync(write_tree(anna, {"films/index.html": b"built again"}))
+    assert (player / "index.html").read_bytes() == b"built again"
 
 
 @pytest.mark.parametrize("seed", range(2))
@@ -414,7 +460,7 @@ def strict_team(tmp_path, player, warning, **options):
     return sites
 
 
-def test_older_version_as_an_error_stops_before_any_change(tmp_path, player):
+def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     anna.run("apply", "site.yml")
     anna.write("films/a.mp4", "by stick")
@@ -422,24 +468,24 @@ def test_older_version_as_an_error_stops_before_any_change(tmp_path, player):
     assert "Nothing to do" in anna.run("apply", "site.yml", "--waves", "1,rest")
     bob.write("films/list", "a.mp4")
     for flags in (), ("--waves", "1,rest"):
-        assert "older_version" in bob.run("apply", "site.yml", *flags, code=1)
-    assert read_tree(player) == {"a.mp4": b"by stick", "list": b""}
+        assert "ignored_files_kept" in bob.run("apply", "site.yml", *flags)
+        assert read_tree(player) == {"a.mp4": b"by stick", "list": b"a.mp4"}
     bob.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
     bob.run("apply", "--reviewed", "review.json")
     assert (player / "a.mp4").read_bytes() == b"a.mp4"
-    assert "older_version" in anna.run("check", "site.yml", code=1)
+    assert "does not bring back" in anna.run("check", "site.yml")
 
 
-def test_wholly_ignored_films_of_a_colleague_can_stop_the_task(tmp_path, player):
+def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
     apply_bundle(anna)
     (anna.folder / "films/a.mp4").rename(anna.folder / "films/b.mp4")
     apply_bundle(anna)
-    refusal = " ".join(bob.run("apply", "site.yml", code=1).split())
-    assert "If films is the output of a build, add ignore_warnings: [others_files_del" in refusal
-    assert "If it holds films or the like, copy the missing files" in refusal
-    assert "others_files_deleted" in apply_bundle(bob, code=1)
-    assert files(player) == {"list", "b.mp4"}
+    warning = " ".join(bob.run("apply", "site.yml").split())
+    assert "if films is the output of a build, add ignore_warnings: [others_files_del" in warning
+    assert "If it holds films or the like, copy the missing files" in warning
+    assert "ignored_files_kept" in apply_bundle(bob)
+    assert files(player) == {"list", "a.mp4", "b.mp4"}
     bob.run("apply", "site.yml", "--ignore-warning", "others_files_deleted")
     assert files(player) == {"list", "a.mp4"}
-    assert "delete removes a.mp4" in anna.run("check", "site.yml", code=1)
+    assert "delete leaves a.mp4" in anna.run("check", "site.yml")

@@ -1,0 +1,90 @@
+"""Decide what ``sync`` does about a change that would undo another checkout's work.
+
+Earlier releases made such a change, so by default it is made, after a warning. If the project has
+made that warning an error, the change must not happen. The rest of the task is still wanted, as
+when a colleague with an old film edits the playlist. So the files are left alone, and the warning
+is ``ignored_files_kept``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import NamedTuple
+
+from preflight.advice import Advice
+from preflight.interfaces.module import TaskContext
+from preflight.modules.transfers.goal import Goal
+from preflight.system.listing import first_few
+from preflight.warnings import Warn
+
+_NAMED_FILES = 3
+
+
+class Undoing(NamedTuple):
+    """A change of the files ``names``, with the operator's text for making or leaving it."""
+
+    warning: Warn
+    names: Collection[str]
+    if_made: str
+    if_left: str
+    advice: str
+
+    def settle(self, ctx: TaskContext) -> frozenset[str]:
+        """Warn, and return the files that have to be left alone."""
+        if not self.names:
+            return frozenset()
+        advice = f"{self.advice} on purpose, {Advice.IGNORE_WARNING.format(warning=self.warning)}"
+        if is_forbidden(self.warning, ctx):
+            ctx.warn(Warn.IGNORED_FILES_KEPT.saying(f"{self.if_left}: {advice}"))
+            return frozenset(self.names)
+        ctx.warn(self.warning.saying(f"{self.if_made}: {advice}"))
+        return frozenset()
+
+
+def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
+    return ctx.warning_gate.policy.is_error(warning) and warning not in ctx.ignored_warnings
+
+
+def of_replacement(goal: Goal, names: Collection[str]) -> Undoing:
+    """Removing the copy is no fix here: it would delete the film where it is not yet replaced."""
+    what = f"a version of {named(names)} that another checkout has replaced in {goal.path}"
+    fix = f"put the new version into {goal.origin}, from your colleague or with preflight fetch"
+    return _of_older_version(names, what, fix)
+
+
+def of_removal(goal: Goal, names: Collection[str]) -> Undoing:
+    what = f"{named(names)}, which another checkout has removed from {goal.path}"
+    return _of_older_version(names, what, f"remove your copy in {goal.origin}")
+
+
+def _of_older_version(names: Collection[str], what: str, fix: str) -> Undoing:
+    made, left = f"sync brings back {what}", f"sync does not bring back {what}"
+    return Undoing(Warn.OLDER_VERSION, names, made, left, f"{fix}; to go back")
+
+
+def of_update(goal: Goal, names: Collection[str]) -> Undoing:
+    """For a whole folder, all of whose differences are ``names``."""
+    what = (
+        f"another checkout's update of {goal.path}, because {goal.origin} has not changed since "
+        "you last applied it"
+    )
+    advice = "build it again, or get the new files; to go back"
+    return Undoing(Warn.OLDER_VERSION, names, f"sync undoes {what}", f"sync keeps {what}", advice)
+
+
+def of_upload(goal: Goal, names: Collection[str]) -> Undoing:
+    """For a whole folder, which may hold a build or films."""
+    warning = Warn.OTHERS_FILES_DELETED
+    others = f"{goal.path}, which only another checkout has applied"
+    return Undoing(
+        warning,
+        names,
+        f"delete removes {named(names)} from {others}",
+        f"delete leaves {named(names)} in {others}",
+        f"if {goal.origin} is the output of a build, add ignore_warnings: [{warning}] to the task. "
+        "If it holds films or the like, copy the missing files into it; to remove them",
+    )
+
+
+def named(names: Collection[str]) -> str:
+    return first_few(sorted(names), _NAMED_FILES)
