@@ -3,6 +3,9 @@
 A satisfied target then costs a few round trips instead of one per task. Only batchable checks are
 prefetched. A result is discarded after a failure, a barrier, or a change that overlaps its
 :attr:`CheckResult.footprint`. In practice, only a series of new files and folders is kept.
+
+A command that runs discards all results. So once a check has found a command due, later batches
+end with that command.
 """
 
 from __future__ import annotations
@@ -41,6 +44,7 @@ class CheckPrefetcher:
         self._plan = plan
         self._prefetched: dict[int, CheckResult] = {}
         self._resolved = resolved or {}
+        self._due_commands: set[int] = set()  # as earlier checks found them; only a forecast
         self._batch_size = MAX_BATCH
         self._max_batch_size = MAX_BATCH
         self._used = 0  # results of the last batch
@@ -57,6 +61,11 @@ class CheckPrefetcher:
         """Discard the results that may be stale; pass a task's index if it applied its change."""
         last_index, footprint = self._last_checked
         change = footprint if last_index == changed_index else CHANGES_ANYTHING
+        self._due_commands.update(
+            index
+            for index, result in self._prefetched.items()
+            if result.needs_change and self._is_command(index)
+        )
         self._prefetched = {
             index: result
             for index, result in self._prefetched.items()
@@ -76,6 +85,8 @@ class CheckPrefetcher:
         else:
             result = await self._check_with_upcoming(index, prepared)
         self._last_checked = index, result.footprint
+        if index in self._due_commands and not result.needs_change:
+            self._due_commands.clear()  # an earlier change may have satisfied the others too
         return result
 
     async def _check_with_upcoming(self, index: int, prepared: PreparedCheck) -> CheckResult:
@@ -110,13 +121,15 @@ class CheckPrefetcher:
     def _upcoming(
         self, index: int, count: int, ctx: TaskContext
     ) -> Iterator[tuple[int, PreparedCheck]]:
-        """Yield the checks after ``index``, up to the first that cannot be batched.
+        """Yield the checks after ``index``, up to a due command or one that cannot be batched.
 
         Errors are left for each task to report when it runs.
         """
         if not self._is_batchable(self._plan.tasks[index]):
             return
         for position in range(index + 1, min(index + 1 + count, len(self._plan.tasks))):
+            if position - 1 in self._due_commands:
+                return
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
                 return
@@ -143,6 +156,9 @@ class CheckPrefetcher:
             if prepared.ctx.become != ctx.become:
                 return
             yield position, prepared
+
+    def _is_command(self, index: int) -> bool:
+        return index in self._resolved and self._resolved[index].module.is_command
 
     def _is_batchable(self, spec: TaskSpec) -> bool:
         is_plain = spec.for_each is None and spec.timeout is None

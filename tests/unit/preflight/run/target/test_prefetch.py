@@ -119,6 +119,39 @@ async def test_no_check_crosses_a_command(tmp_path: Path) -> None:
     assert statuses == ["ok", "changed", "changed"]
 
 
+def guarded_touch(path: Path, *more: Path) -> dict[str, object]:
+    return {"shell": {"cmd": "touch", "args": [*map(str, (path, *more))], "creates": str(path)}}
+
+
+async def test_batch_ends_with_a_command_that_was_found_due(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sizes: list[int] = []
+
+    async def counting(batch):
+        sizes.append(len(batch))
+        return await check_batching.check_batch(batch)
+
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    monkeypatch.setattr(prefetch, "check_batch", counting)
+    tasks: list[dict[str, object]] = []
+    for number in range(3):
+        tasks += [file_task(tmp_path / f"{number}{side}", "x") for side in "ab"]
+        tasks.append(guarded_touch(tmp_path / f"done-{number}"))
+    assert (await run(tmp_path, *tasks))[0] == ["changed"] * 9
+    assert sizes == [9, 2, 2]  # all tasks, and then each later second file with its command
+
+
+async def test_commands_are_batched_again_once_a_change_has_satisfied_them(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    paths = [tmp_path / str(number) for number in range(20)]
+    tasks = guarded_touch(*paths), *map(guarded_touch, paths[1:])
+    # The first batch, the command, and then batches of 1, 4 and 14 checks.
+    assert await run(tmp_path, *tasks) == (["changed"] + ["ok"] * 19, 5)
+
+
 @pytest.mark.parametrize("seed", range(4))
 async def test_prefetching_does_not_alter_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
