@@ -166,7 +166,8 @@ def _add_origins(
 
 def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
     """Return the oldest format that can hold the bundle."""
-    if any(each.in_roles or (each.role and each.role.names) for each in actions_of(tasks)):
+    has_role = any(each.in_roles or (each.role and each.role.names) for each in actions_of(tasks))
+    if has_role or any(task.config_files for task in tasks):
         return ROLES_VERSION
     if any(task.handles_result or task.reads for task in tasks):
         return RESULTS_VERSION

@@ -58,7 +58,7 @@ from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.roles import with_overrides
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.rollout import RolloutOptions
-from preflight.project.root import project_folder
+from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.settings import Settings
 from preflight.records.run_folders import runs_folder
 from preflight.request import Request, load_request
@@ -150,7 +150,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             path = self.project.folder / name
             if not os.path.isfile(path):
                 return None
-            return _load_playbook(path, path.parent, self.discovery.names, locate)[0]
+            return _load_playbook(path, path.parent, self.project, self.discovery.names, locate)[0]
 
         return OtherPlaybooks(
             self.state_paths,
@@ -324,7 +324,9 @@ def try_prepare(
     project_or_empty = project or Project(folder=project_folder(folder))
     discovery = search_plugins(request.plugins, project_or_empty)
 
-    playbook, problems = _load_playbook(request.playbook, folder, discovery.names, remotes)
+    playbook, problems = _load_playbook(
+        request.playbook, folder, project_or_empty, discovery.names, remotes
+    )
     problems += project_problems
     if playbook is None:
         return None, problems
@@ -390,13 +392,14 @@ def _attempt(problems: list[Problem], step: Callable[[], T]) -> T | None:
 
 
 def _load_playbook(
-    path: Path, folder: Path, plugins: Collection[str], remotes: Remotes
+    path: Path, folder: Path, project: Project, plugins: Collection[str], remotes: Remotes
 ) -> tuple[Playbook | None, list[Problem]]:
     """Return the playbook, unless it cannot be read at all, and its problems."""
     find = partial(find_action, project=project_folder(folder), remotes=remotes)
+    config_files = [project.folder / CONFIG_NAME, *project.paths]
     try:
         playbook, problems = read_playbook(
-            path, builtins=builtins_without(plugins), find_action=find
+            path, builtins=builtins_without(plugins), find_action=find, config_files=config_files
         )
     except ConfigError as exc:
         return None, list(exc.problems)

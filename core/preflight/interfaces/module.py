@@ -176,7 +176,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     output: Output
     review: ReviewGate
     folder: Path  # contains the file that defines the task
-    more_folders: Sequence[Path] = ()  # also searched for source files
+    source_folders: Sequence[Path] = ()  # searched for source files, if not only ``folder``
     dry_run: bool = False
     is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
     unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
@@ -260,7 +260,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
     def source_path(self, name: str) -> Path:
         """Resolve a param that names a file on the controller."""
-        path = resolve_source(name, [self.folder, *self.more_folders])
+        path = resolve_source(name, self.source_folders or [self.folder])
         self.on_source(name, path)
         self.review.verify_source(name, path)
         return path

@@ -103,7 +103,7 @@ class FileRules:
         return failure
 
     def _lookup(self, ctx: TaskContext) -> SourceLookup:
-        return SourceLookup([ctx.folder, *ctx.more_folders], self._working_dir)
+        return SourceLookup(ctx.source_folders or [ctx.folder], self._working_dir)
 
     def warn(self, warning: NamedWarning, ctx: TaskContext) -> None:
         """Warn once, although the check and the apply both meet the cause."""

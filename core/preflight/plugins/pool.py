@@ -102,7 +102,7 @@ class PluginPool:
         self, plugin: DiscoveredPlugin, calls: Sequence[Args], ctx: TaskContext
     ) -> DiscoveredPlugin:
         """Return the plugin with a working directory from which it can open the calls' sources."""
-        lookup = SourceLookup([ctx.folder, *ctx.more_folders], Path(plugin.start or ""))
+        lookup = SourceLookup(ctx.source_folders or [ctx.folder], Path(plugin.start or ""))
         if plugin.name not in self._config_sources:
             config: Args = {}
             with suppress(PreflightError):  # the start of the plugin reports it

@@ -274,6 +274,60 @@ def test_a_file_beside_the_action_comes_first(site, place):
     assert (site.read("out"), site.read("page.out")) == ("beside", "beside")
 
 
+def inventory_named_hosts(site):
+    site.write("hosts", "here ansible_connection=local password=rosebud\n")
+    site.write("group_vars/all.yml", "key: rosebud")
+    site.write("preflight.yml", "inventory: {hosts_file: hosts, vars_dir: .}  # rosebud")
+
+
+def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
+    inventory_named_hosts(site)
+    folder = {"sync": {"src": "group_vars", "dest": str(site.folder / "copy")}}
+    first = sh("echo read") | {"register": "first", "read_only": True}
+    explicit = {"file": {"src": "../../hosts", "dest": str(site.folder / "explicit")}}
+    tasks = first, renders(site, "hosts"), copies(site, "preflight.yml"), folder, explicit
+    role(site, *tasks)
+    site.write("roles/kiosk/templates/hosts", "own {{ first.stdout }}")
+    site.write("roles/kiosk/files/preflight.yml", "own")
+    site.write("roles/kiosk/files/group_vars/all.yml", "own")
+    move_to_actions(site)
+    site.write("actions/backup/action.yml", json.dumps({"tasks": [copies(site, "hosts")]}))
+    site.playbook({"uses": "kiosk"}, {"uses": "backup"})  # so the bundle has both files
+    expected = {"out": "own read", "preflight.yml.out": "own", "copy/all.yml": "own"}
+    expected |= dict.fromkeys(("hosts.out", "explicit"), site.read("hosts"))
+    site.run("check", "site.yml", "--save", "seen.json")
+    site.run("apply", "--reviewed", "seen.json")
+    assert {name: site.read(name) for name in expected} == expected
+    assert "edited" not in site.run("status")
+    site.edit("actions/kiosk/files/preflight.yml", "own", "later")
+    assert "playbooks: 1 edited" in site.run("status")
+    expected["preflight.yml.out"] = "later"
+
+    site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
+    (bundle,) = (tmp_path / "stick").glob("*.zip")
+    with zipfile.ZipFile(bundle) as archive:
+        assert json.loads(archive.read("manifest.json"))["format_version"] == 6
+    for name in expected:
+        site.write(name, "drifted")
+    site.run("apply", "--bundle", str(bundle), "-t", "here")
+    assert {name: site.read(name) for name in expected} == expected
+
+
+@pytest.mark.parametrize(("place", "name"), [("actions", "hosts"), ("roles", "staging")])
+def test_src_that_means_a_template_does_not_copy_an_inventory(site, place, name):
+    inventory_named_hosts(site)
+    site.write("staging", "an inventory that only Ansible reads")
+    role(site, copies(site, name))
+    site.write(f"roles/kiosk/templates/{name}", "own")
+    if place == "actions":
+        move_to_actions(site)
+    for command in ("validate", "apply", "stage"):
+        assert "write content_template instead of src" in site.run(command, "site.yml", code=2)
+    playbook = prepare(Request(playbook=site.folder / "site.yml")).playbook
+    of_plugin = SourceLookup(playbook.tasks[0].folders(playbook.path), site.folder)
+    assert not of_plugin.find(name).exists()
+
+
 def test_src_does_not_copy_a_template(site):
     hint = "write content_template instead of src, or `src: templates/smb.j2` to copy it as it is"
     site.write("roles/kiosk/templates/smb.j2", "{{ share }}")

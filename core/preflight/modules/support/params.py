@@ -85,7 +85,7 @@ def source_file(param: str, name: str, ctx: TaskContext, *, module: str = "") ->
     try:
         yield ctx.source_path(name)
     except OSError as exc:
-        folders = [ctx.folder, *ctx.more_folders]
+        folders = ctx.source_folders or [ctx.folder]
         source = f"{param} {name!r} on the controller (relative to {users_folder(folders)})"
         is_missing = not packed.exists(resolve_source(name, folders))
         hint = missing_source_hint(module, param, name, folders) if is_missing else ""

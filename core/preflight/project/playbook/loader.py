@@ -15,6 +15,7 @@ from preflight.project.nested import as_dict, as_list, as_str
 from preflight.project.parsing.source import Source, read_source
 from preflight.project.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.ansible import foreign_keys
+from preflight.project.playbook.config_namesakes import with_config_files
 from preflight.project.playbook.expansion import ActionFile, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
 from preflight.project.playbook.health import health_error, with_health_defaults
@@ -50,15 +51,16 @@ FindAction = Callable[[str], Path]
 
 
 def read_playbook(
-    path: Path, *, builtins: Builtins, find_action: FindAction
+    path: Path, *, builtins: Builtins, find_action: FindAction, config_files: Sequence[Path] = ()
 ) -> tuple[Playbook, list[Problem]]:
     """Load a playbook without its invalid tasks, and return it with all problems.
 
-    ``builtins`` are the modules that can be used directly as task keys. Raises :class:`ConfigError`
-    only if the file cannot be read as a playbook at all.
+    ``builtins`` are the modules that can be used directly as task keys. ``config_files`` are the
+    project's configuration and inventory. Raises :class:`ConfigError` only if the file cannot be
+    read as a playbook at all.
     """
     loader = _Loader(builtins, find_action)
-    playbook = link_results(loader.playbook(path))
+    playbook = link_results(with_config_files(loader.playbook(path), config_files))
     return playbook, sort_problems(loader.problems)
 
 

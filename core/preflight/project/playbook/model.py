@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
@@ -73,6 +74,18 @@ class ModuleSyntax(Protocol):
 
 
 Builtins = Mapping[str, ModuleSyntax]
+
+
+class TaskFolders(list[Path]):
+    """The folders of a task's sources, and what :func:`folders_for` needs to leave some out."""
+
+    actions: Mapping[Path, bool] = {}  # the folder of each action, and whether it is in ``roles``
+    config_files: Sequence[str] = ()  # see TaskSpec; these are absolute
+
+    def has_namesake(self, name: str) -> bool:
+        """Return whether an action has ``name`` in its ``templates`` or ``files``."""
+        paths = (action / folder / name for action in self.actions for folder in ROLE_FOLDERS)
+        return any(map(packed.exists, paths))
 
 
 class Role(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -146,7 +159,9 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     ``register`` names the task's result. ``reads`` maps the keys of the tasks whose results it uses
     to their names. ``throttle`` limits how many targets run it at once; 0 means no limit.
 
-    An ``always`` task is not skipped because of an earlier failure.
+    An ``always`` task is not skipped because of an earlier failure. ``config_files`` are those
+    files of the project's configuration that have a namesake in one of the task's actions. They
+    are relative to the project, so that they hold in a bundle too.
     """
 
     key: str
@@ -175,6 +190,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     failed_when: str | bool | None = None
     read_only: bool = False
     always: bool = False
+    config_files: list[str] | msgspec.UnsetType = msgspec.UNSET  # unset keeps it out of a bundle
     action: Action | None = None
     file: Path = Path()
     line: int = 0
@@ -224,7 +240,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         """Whether the task or an enclosing action runs in the background."""
         return self.background or any(action.background for action in self.actions)
 
-    def folders(self, playbook: Path) -> list[Path]:
+    def folders(self, playbook: Path) -> TaskFolders:
         """Return the controller directories to search for the task's source files.
 
         The task's own directory comes first, then those of its callers, and finally the project
@@ -239,7 +255,13 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         in_roles = tuple(action.in_roles is True for action in self.actions)
         renders = "content_template" in self.params and "src" not in self.params
         names = ROLE_FOLDERS if renders else ("files",)
-        return list(_source_folders(files, in_roles, names, playbook))
+        folders = TaskFolders(_source_folders(files, in_roles, names, playbook))
+        if self.action is not None:
+            folders.actions = _action_folders(files, in_roles)
+        if self.config_files:
+            project = project_of(playbook.parent)
+            folders.config_files = [os.path.abspath(project / name) for name in self.config_files]
+        return folders
 
     def problem(self, message: str) -> Problem:
         """Return a problem located at this task."""
@@ -278,6 +300,34 @@ def _source_folders(
     return tuple(dict.fromkeys([*first, playbook.parent, project_of(playbook.parent), *last]))
 
 
+@lru_cache(maxsize=256)
+def _action_folders(files: tuple[Path, ...], in_roles: tuple[bool, ...]) -> Mapping[Path, bool]:
+    folders = {file.parent: flag for file, flag in zip(files, in_roles, strict=False) if file.name}
+    return {folder: flag for folder, flag in folders.items() if not is_builtin_action(folder)}
+
+
+def folders_for(name: str, folders: Sequence[Path]) -> Sequence[Path]:
+    """Return ``folders`` without those where ``name`` would match by accident.
+
+    Such a match may be the inventory, with its passwords. A name in the ``templates`` of a role
+    never means a file of the project. A name in the ``templates`` or ``files`` of any action never
+    means the project's inventory or configuration; for other files, the order of 0.6.0 holds.
+    """
+    if not isinstance(folders, TaskFolders) or not folders.actions:
+        return folders
+    roles = [folder for folder, in_roles in folders.actions.items() if in_roles]
+    name = name.replace("\\", "/")
+    if not (roles or folders.config_files) or bundled_name(name) or ".." in Path(name).parts:
+        return folders
+    if any(packed.exists(role / "templates" / name) for role in roles):
+        own = {action / each for action in folders.actions for each in ("", *ROLE_FOLDERS)}
+        return [folder for folder in folders if folder in own or is_builtin_action(folder)]
+    if folders.config_files and folders.has_namesake(name):
+        config_files = folders.config_files
+        return [each for each in folders if os.path.abspath(each / name) not in config_files]
+    return folders
+
+
 def without_role_folders(folders: Sequence[Path]) -> Sequence[Path]:
     """Return a task's folders without the ``files`` and ``templates`` that are searched last."""
     while folders[-1].name in ROLE_FOLDERS and folders[-1].parent in folders:
@@ -287,6 +337,7 @@ def without_role_folders(folders: Sequence[Path]) -> Sequence[Path]:
 
 def resolve_source(name: str, folders: Sequence[Path]) -> Path:
     """Resolve ``name`` in the first folder that contains it, or else in the user's first."""
+    folders = folders_for(name, folders)
     candidates = [resolve_path(folder, name) for folder in folders]
     alias = bundled_name(name)
     copies = [folder / alias for folder in folders] if alias else []

@@ -20,7 +20,12 @@ from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
 from preflight.project.nested import as_dict, as_list, texts_in
-from preflight.project.playbook.model import bundled_name, resolve_source, without_role_folders
+from preflight.project.playbook.model import (
+    bundled_name,
+    folders_for,
+    resolve_source,
+    without_role_folders,
+)
 from preflight.system import packed
 from preflight.warnings import NamedWarning, Warn
 
@@ -63,6 +68,8 @@ class SourceLookup(NamedTuple):
         fallback = self._as_plugin_sees(name)
         if bundled_name(name) or (self._is_command_line and packed.exists(fallback)):
             return fallback
+        if len(folders_for(name, self.folders)) < len(self.folders):  # it means an action's file
+            return Path(os.path.abspath(resolve_source(name, self.folders)))
         # The working directory comes before the folders that 0.6.0 did not search.
         folders = without_role_folders(self.folders) if packed.exists(fallback) else self.folders
         found = Path(os.path.abspath(resolve_source(name, folders)))

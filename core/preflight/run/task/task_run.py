@@ -306,7 +306,7 @@ class TaskRun:
             output=self.report.output.add,
             review=self._review,
             folder=folders[0],
-            more_folders=folders[1:],
+            source_folders=folders,
             dry_run=context.dry_run or context.only_checks,
             is_first_check=context.only_checks and not context.dry_run,
             unapplied=self._unapplied,

@@ -1,0 +1,48 @@
+"""Find the files of the project's configuration that an action's source could be taken for.
+
+An inventory named ``hosts`` beside the playbook has the same name as an action's ``files/hosts``.
+Each task notes such files while the project is at hand, because a bundle has no inventory to ask.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from preflight.project.playbook.model import Playbook, TaskFolders, TaskSpec
+from preflight.project.root import project_of
+
+
+def with_config_files(playbook: Playbook, paths: Sequence[Path]) -> Playbook:
+    """Return the playbook with each task's ``config_files``, out of the project's ``paths``."""
+    project = project_of(playbook.path.parent)
+    found: dict[tuple[Path, ...], list[str]] = {}
+    tasks: list[TaskSpec] = []
+    for task in playbook.tasks:
+        if task.action is not None:
+            files = tuple(step.file for step in (task, *task.actions))
+            if files not in found:
+                namesakes = _with_namesake(paths, task.folders(playbook.path))
+                relative = {Path(os.path.relpath(path, project)).as_posix() for path in namesakes}
+                found[files] = sorted(relative)
+            if found[files]:
+                task = replace(task, config_files=found[files])
+        tasks.append(task)
+    return replace(playbook, tasks=tasks)
+
+
+def _with_namesake(paths: Sequence[Path], folders: TaskFolders) -> Iterator[Path]:
+    """Yield those of ``paths`` that are in one of ``folders`` under a name that an action has."""
+    if not folders.has_namesake("."):  # no action has such folders
+        return
+    for folder in folders:
+        prefix = os.path.join(os.path.realpath(folder), "")
+        names = [text.removeprefix(prefix) for text in map(str, paths) if text.startswith(prefix)]
+        # There may be thousands of files in host_vars, so their folder is tested first.
+        tops = set(filter(folders.has_namesake, {name.partition(os.sep)[0] for name in names}))
+        for name in names:
+            if name.partition(os.sep)[0] in tops and folders.has_namesake(name):
+                yield folder / name
