@@ -75,6 +75,7 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
+from preflight.validation.changed_variables import changed_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.silent_mistakes import silent_mistakes
@@ -246,6 +247,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
         warnings += overridden_import_vars(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans)
+        warnings += changed_variables(self.playbook, self.plans)
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
         warnings += silent_mistakes(self.playbook, self.plans)

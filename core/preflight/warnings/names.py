@@ -30,6 +30,7 @@ class Warn(StrEnum):
     VARS_FILE_IGNORED = auto()
 
     # Playbooks and templates
+    CHANGED_VARIABLE = auto()
     CONFLICTING_TASKS = auto()
     CONSTANT_CONDITION = auto()
     HIDDEN_VARIABLE = auto()

@@ -147,6 +147,7 @@ NAMES = {
 }
 """The names that work here. The manual's table is generated from them."""
 
+ANY_NAME = re.compile("|".join([ALL_FACTS, *NAMES]))
 FACTS = tuple(name.removeprefix(PREFIX) for name, entry in NAMES.items() if not entry.of_host)
 """The keys of ``ansible_facts``."""
 

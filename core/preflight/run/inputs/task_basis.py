@@ -49,7 +49,6 @@ _EXEMPT = frozenset(
     | {"role"}  # the variables that a task reads of it are in their own part
 )
 _MAX_ITEMS = 1000  # of a loop, whose claims are recorded
-_ANSIBLE_NAME = re.compile("|".join([ansible_names.ALL_FACTS, *ansible_names.NAMES]))
 _TARGET = re.compile(r"\btarget\b")
 
 
@@ -181,7 +180,7 @@ def _ansible_names(
     variables: Mapping[str, object], texts: Sequence[Text], source: str, host: Host
 ) -> dict[str, object]:
     """Return those of Ansible's names that ``texts`` read. A fact counts without its value."""
-    if not _ANSIBLE_NAME.search(source):
+    if not ansible_names.ANY_NAME.search(source):
         return {}
     known = ansible_names.outline(host.names())
     read = mentioned_names(variables, texts)
