@@ -97,7 +97,7 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
     if not (variant.extra or variant.missing):
         return [[("  in the order of its changes", "")]]
     absent = {fact.path for fact in variant.missing if fact.kind == "file"}
-    missing = [fact for fact in variant.missing if fact.kind != "edit" or fact.path not in absent]
+    missing = [fact for fact in variant.missing if not (fact.is_content and fact.path in absent)]
     extra = variant.extra
     if not room.with_own_values:
         extra, missing = (

@@ -45,6 +45,11 @@ class Fact(NamedTuple):
     text: str
 
     @property
+    def is_content(self) -> bool:
+        """Whether it is a line of a file, or the note that stands for its hidden lines."""
+        return self.kind in ("edit", "note") and bool(self.path)
+
+    @property
     def is_old_line(self) -> bool:
         return self.kind == "edit" and self.text.startswith("-")
 
@@ -298,8 +303,10 @@ def _keys(facts: Mapping[str, Sequence[Fact]], own_names: OwnNames) -> dict[str,
     for machine, own in facts.items():
         lines = [fact.text for fact in own]
         for number, fact in enumerate(own):
-            if fact.kind == "note":  # it may quote a path
-                for folder in own_folders[machine]:
+            if fact.kind == "note":
+                # A command is "would run …", but "run …" where it waits for an earlier task.
+                lines[number] = lines[number].removeprefix("would ")
+                for folder in own_folders[machine]:  # it may quote a path
                     lines[number] = lines[number].replace(folder, "")
         texts.append((machine, lines))
     return {

@@ -309,6 +309,26 @@ def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
     ]
 
 
+@pytest.mark.parametrize("form", FORMS)
+def test_hidden_content_in_another_folder_is_not_both_there_and_missing(form):
+    def secret(user):
+        return [Change(path=f"/home/{user}/ini", after="(new content hidden)")]
+
+    changes = {name: secret("kiosk") for name in FLEET[:3]} | {"gems": secret("sign")}
+    lacking = [line for line in departures(form(checked(changes))) if line.startswith("without")]
+    assert lacking == ["without /home/kiosk/ini new"]
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_a_command_that_waits_on_one_machine_is_the_same_command(form):
+    waiting = Outlook(waits_for=["earlier"], intent="run echo restart")
+    events = [finished(name, module="shell", message="would run echo restart") for name in "ab"]
+    events.append(finished("k3", module="shell", message="would run echo restart", outlook=waiting))
+    text = form(whole_run(["a", "b", "k3"], events))
+    assert "run echo restart" in text
+    assert not departures(text), text
+
+
 @pytest.mark.parametrize("form", [as_text, as_markdown])
 def test_the_count_of_deletions_covers_the_machines_that_are_not_shown(form):
     events = [
