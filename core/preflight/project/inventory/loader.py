@@ -179,6 +179,9 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
             return violation._replace(message=message)
         case ("inventory", "groups", _, key) if key not in ("vars", "children"):
             return violation._replace(message=f"unknown key {key!r}: variables go under 'vars'")
+        case ("warnings",) | ("warnings", "ignore" | "error"):
+            form = "write a line 'NAME: ignore' or 'NAME: error' for each warning"
+            return violation._replace(message=f"{form}, directly under 'warnings'")
         case _:
             return violation
 

@@ -337,6 +337,8 @@ def test_all_config_problems_are_reported_together(tmp_path: Path) -> None:
             "unknown key 'hosts': list the group under each host's 'groups' instead",
         ),
         ("inventory: {groups: {web: {floor: 1}}}", "unknown key 'floor': variables go under"),
+        ("warnings: {ignore: [never_tag]}", "write a line 'NAME: ignore'"),
+        ("warnings: [never_tag]", "write a line 'NAME: ignore'"),
         ("inventory: {hosts: [{name: a, host: b}]}", "did you mean 'address'?"),
         ("inventory: {hosts: [{name: a, timeout: 0s}]}", "must be a duration such as 90s"),
         ("inventory: {hosts: [{name: a, address: 'b:22'}]}", "'username' and 'port' separately"),
