@@ -37,6 +37,7 @@ _SYNONYMS: dict[str, tuple[str, ...]] = {
     "when": ("if", "only_if"),
     "working_dir": ("chdir", "cwd", "dir"),
 }
+_MAX_TYPO = 4  # characters added or left out; a wrong one counts as both
 
 
 def synonym_in(word: str, known: Iterable[str]) -> str:
@@ -46,8 +47,6 @@ def synonym_in(word: str, known: Iterable[str]) -> str:
 
 def nearest(word: str, known: Iterable[str]) -> str:
     """Return the name in ``known`` that ``word`` was likely meant to be, or an empty string."""
-    import difflib  # deferred: only needed for errors
-
     names = {name.lower(): name for name in known}
     if synonym := synonym_in(word, names.values()):
         return synonym
@@ -56,12 +55,27 @@ def nearest(word: str, known: Iterable[str]) -> str:
         name for name in names if name[:3] == lowered[:3] and abs(len(name) - len(word)) < 3
     ]
     matches = (
-        difflib.get_close_matches(lowered, names, n=1, cutoff=0.8)
+        _similar(lowered, names, cutoff=0.8)
         or [name for name in names if len(lowered) > 2 and name.startswith(lowered)]
         or [name for name in names if _is_one_slip(lowered, name)]
-        or difflib.get_close_matches(lowered, same_stem, n=1, cutoff=0.7)
+        or _similar(lowered, same_stem, cutoff=0.7)
     )
     return names[matches[0]] if matches else ""
+
+
+def _similar(word: str, names: Iterable[str], cutoff: float) -> list[str]:
+    """Return the names that differ from ``word`` by a typo, the closest first.
+
+    The ratio alone is not enough: long names with a common prefix reach it despite another word.
+    """
+    import difflib  # deferred: only needed for errors
+
+    def differing(name: str) -> int:
+        blocks = difflib.SequenceMatcher(None, name, word).get_matching_blocks()
+        return len(name) + len(word) - 2 * sum(block.size for block in blocks)
+
+    close = difflib.get_close_matches(word, list(names), cutoff=cutoff)
+    return [name for name in close if differing(name) <= _MAX_TYPO]
 
 
 def _is_one_slip(word: str, name: str) -> bool:
