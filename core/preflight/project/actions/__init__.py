@@ -28,7 +28,7 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
 
     Raises :class:`ConfigError` with suggestions.
     """
-    if is_remote(ref):
+    if is_remote(ref) or _starts_with_host(ref, project):
         return remotes(ref, project) / ACTION_NAME
     if not _REF.fullmatch(ref) or not {".", ".."}.isdisjoint(ref.split("/")):
         raise ConfigError(
@@ -58,6 +58,13 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
             hint = f"; valid names: {', '.join(known)}" if is_builtin else f"; looked for {file}"
         raise ConfigError(f"unknown action {ref!r}{hint}")
     return file
+
+
+def _starts_with_host(ref: str, project: Path) -> bool:
+    """Return whether a dot in the first part means a host, and not a role such as ``jnv.ntp``."""
+    first, slash, _ = ref.partition("/")
+    is_own = any(os.path.isdir(project / folder / first) for folder in _PROJECT_FOLDERS)
+    return bool(slash) and "." in first.strip(".") and not is_own
 
 
 def builtin_actions() -> list[str]:

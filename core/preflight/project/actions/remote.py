@@ -38,8 +38,8 @@ class Remote(NamedTuple):
 
 
 def is_remote(ref: str) -> bool:
-    """Return whether a ``uses`` value has a revision or starts with a host name."""
-    return "@" in ref or ("." in ref.partition("/")[0].strip(".") and "/" in ref)
+    """Return whether a ``uses`` value has a revision, as that of every action from Git must."""
+    return "@" in ref
 
 
 def parse(ref: str, kind: Kind = "action") -> Remote:
