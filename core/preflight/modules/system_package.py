@@ -572,7 +572,8 @@ BUILTIN = Builtin(
         "state=latest": "write 'packages: [{name: mpv, ensure: latest}]'",
         "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
-        "install_recommends": "list the recommended packages that you need",
+        "install_recommends": "remove it: recommended packages are always left out; to get them, "
+        "see 'preflight help recommended packages'",
         "update_cache": "leave it out: the index is updated when that is necessary",
         "cache_valid_time": "leave it out: the index is updated when that is necessary",
     },

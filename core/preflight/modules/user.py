@@ -592,6 +592,7 @@ BUILTIN = Builtin(
     elevation=ALWAYS,
     ansible={"user": "{name: guide, groups: [video], only_groups: true}"},
     param_hints={
+        "comment": "remove it, or run usermod --comment with 'shell'",
         "move_home": "remove it: the contents move when 'home' changes",
         "password_never_expires": "remove it, or write `password_expires: true` for false",
         "password_expire_max password_expire_min password_expire_warn": "run chage with 'shell'",

@@ -10,6 +10,8 @@ import msgspec
 from preflight.errors import ConfigError
 from preflight.project.nested import as_dict
 
+OVERRIDE_FORMS = """write -e NAME=VALUE for each variable, and a list as 'NAME={{ ["a", "b"] }}'"""
+
 
 class Origin(msgspec.Struct, frozen=True, kw_only=True):
     """A variable's dotted name, its final value and the layer that set it.
@@ -66,7 +68,7 @@ def parse_override(text: str, current: Mapping[str, object] | None = None) -> di
     key, equals, value = text.partition("=")
     steps = key.strip().split(".")
     if not equals or not all(steps):
-        raise ConfigError(f"-e {text!r} is not KEY=VALUE: write -e name=value or -e a.b=value")
+        raise ConfigError(f"-e {text!r} is not KEY=VALUE: {_right_form(text)}")
     try:
         text.encode()
     except UnicodeEncodeError:
@@ -75,6 +77,14 @@ def parse_override(text: str, current: Mapping[str, object] | None = None) -> di
     for step in reversed(steps):
         inner = {step: inner}
     return cast("dict[str, object]", inner)
+
+
+def _right_form(text: str) -> str:
+    if text.startswith("@"):
+        return "no file is read, so put its variables in group_vars, or give each its own -e"
+    if text.lstrip().startswith("{"):
+        return OVERRIDE_FORMS
+    return "write -e name=value or -e a.b=value"
 
 
 def value_at(tree: object, steps: Sequence[str]) -> object:

@@ -31,7 +31,7 @@ from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating import ansible_names
 from preflight.project.templating.template import check_template, has_template, required_vars
-from preflight.project.variables import value_at
+from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.validation.template_files import TemplateFile, template_files
 from preflight.warnings import NamedWarning, Warn
 
@@ -365,6 +365,8 @@ def misspelt_vars(
     names = {text.partition("=")[0].partition(".")[0] for text in overrides}
     if not names:
         return []
+    if any(name.lstrip().startswith("{") for name in names):  # its values may be secret
+        return [Warn.UNUSED_OVERRIDE.saying(f"-e does not read JSON: {OVERRIDE_FORMS}")]
     if "vars" in names:
         return [Warn.UNUSED_OVERRIDE.saying("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
     defined: dict[str, object] = {"site": ""}  # read by --cluster

@@ -296,7 +296,8 @@ BUILTIN = Builtin(
     elevation=ALWAYS,
     ansible={"win_package": f"{{{_EXAMPLE}}}"},
     param_hints={
-        "name": "this module runs Windows installers; on Linux use 'system_package'",
+        "name": "this module runs Windows installers; on Linux use 'system_package', which "
+        "leaves out recommended packages: see 'preflight help recommended packages'",
         "path product_id": f"write `{_EXAMPLE}`; get a URL with 'download' first",
         "arguments": "write `packages: [{product_id: Player, source: setup.exe, args: [/S]}]`",
         "creates_path creates_service creates_version": (

@@ -1,6 +1,7 @@
 """Our equivalents of Ansible's modules and keywords, for error messages.
 
-Text between backticks in a hint is valid as it stands, which the tests check.
+Text between backticks in a hint is valid as it stands, which the tests check. A hint for a task
+must be true in a playbook and in an action.
 """
 
 from __future__ import annotations
@@ -18,27 +19,39 @@ def by_name(hints: Mapping[str, str]) -> dict[str, str]:
     return {name: hint for names, hint in hints.items() for name in names.split()}
 
 
+_MOVE_TASKS = (
+    "move the tasks to an action, which in a role is roles/NAME/PART/action.yml, and call it with "
+    "'uses: NAME/PART'"
+)
+_VARS_PLACES = "the playbook's 'vars' or the role's vars/main.yml"
+_MOVE_VARS = (
+    f"move the variables to {_VARS_PLACES}; if the file depends on the machine, see "
+    "'preflight help variables per system'"
+)
 # The built-in modules declare the Ansible modules that they replace. These are the others, and
 # the uses that a built-in does not cover.
 MODULE_HINTS = by_name(
     {
+        "apt dnf package yum": (
+            "unlike Ansible, it leaves out recommended packages: see "
+            "'preflight help recommended packages'"
+        ),
         "apt_key": "write `file: {src: player.asc, dest: /etc/apt/keyrings/player.asc}`",
         "apt_repository": (
             "write `file: {src: player.list, dest: /etc/apt/sources.list.d/player.list}`"
         ),
-        "block": "blocks are not supported: move the tasks to an action and call it with 'uses'",
+        "block": f"blocks are not supported: {_MOVE_TASKS}",
         "fetch": "run the command 'preflight fetch'",
         "git": (
             "write `{uses: preflight/linux-git-sync, with: {repo: URL, dest: /srv/site}}`, "
             "or preflight/git-sync on Windows"
         ),
-        "import_playbook import_tasks include include_tasks": (
-            "move the tasks to an action and call it with 'uses', or list a playbook under "
-            "'import' to run it first"
-        ),
+        "import_playbook": "list the playbook under 'import' to run it first",
         "import_role include_role": "make the role an action and call it with 'uses'",
-        "include_vars": "'import' a playbook that has only 'vars'",
+        "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
+        "include_vars": _MOVE_VARS,
         "ini_file": "if the section may be missing, add its heading with another such task first",
+        "local_action": "a task always runs on its target: use another playbook",
         "locale_gen": "copy the recipe that 'preflight help locale' shows",
         "meta": (
             "for end_host or end_play, give the remaining tasks a 'when'; flush_handlers is not "
@@ -50,7 +63,8 @@ MODULE_HINTS = by_name(
             "address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1]}}`"
         ),
         "pause": "write `shell: {cmd: sleep, args: [5]}`, or use 'wait' for a port or a file",
-        "set_fact": "define it in the playbook's 'vars', which may use registered results",
+        "script": "a script file must be on the target: copy it there with 'file' first",
+        "set_fact": f"define it in {_VARS_PLACES}, where it may use registered results",
         "setup": "remove it: facts are gathered automatically, such as facts.os.family",
         "slurp": (
             "write `{shell: {cmd: cat, args: [/etc/motd]}, read_only: true, register: motd}`, or "
@@ -78,11 +92,15 @@ KEYWORD_HINTS = by_name(
         ),
         "become_flags": f"for a share's own account, write `{SHARE_LOGIN}`; otherwise remove it",
         "become_method become_user": (
-            "write `become: {user: kiosk}`, on Windows with that account's 'password'"
+            "write `become: {user: kiosk}`, on Windows with that account's 'password'; but a "
+            "'service' task needs root, so it keeps 'become: true' and takes the param 'user'"
         ),
         "check_mode": "write `read_only: true` for a command that may run in dry runs too",
         "delay": "remove it: the pause between 'retries' grows automatically",
-        "delegate_to local_action": "a task always runs on its target: use another playbook",
+        "delegate_to": (
+            "a task always runs on its target: to copy within the target, write 'remote_src' "
+            "instead of 'src'; for work on another machine, use another playbook"
+        ),
         "gather_facts": "remove it: facts are gathered automatically, such as facts.os.family",
         "handlers notify listen": (
             "list the handler as a later task, whose 'on_change' names the tasks that trigger it"
@@ -97,7 +115,11 @@ KEYWORD_HINTS = by_name(
         "run_once": "choose one target, as in `when: target.name == 'lobby'`",
         "serial": "write `throttle: 1` on a task, or set 'rollout' in the playbook",
         "until": "write `{retries: 3, failed_when: result.rc != 0}`, with the opposite condition",
-        "vars_files": "'import' a playbook that has only 'vars'",
+        "vars_files": _MOVE_VARS,
+        "with_first_found": (
+            "a loop is `for_each: [a, b]`, but it cannot search for a file: choose the file with "
+            "'when', or for variables see 'preflight help variables per system'"
+        ),
         "with_items": "write `for_each: [a, b]`; it does not flatten lists, so join them with +",
         "with_fileglob": "list the files in `for_each: [a, b]`, or copy their folder with 'sync'",
         "with_dict": (
@@ -105,6 +127,7 @@ KEYWORD_HINTS = by_name(
         ),
     }
 )
+_OTHER_LOOP = "write `for_each: [a, b]`, or give 'for_each' a template that builds the list"
 _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
 _TASK_LISTS = ("tasks", "pre_tasks", "post_tasks", "handlers", "block")
 
@@ -116,6 +139,11 @@ def equivalents(builtins: Builtins) -> dict[str, dict[str, str]]:
         for name, params in by_name(builtin.ansible).items():
             choices.setdefault(name, {})[module] = params
     return choices
+
+
+def keyword_hint(key: str) -> str:
+    """Return what to use instead of an Ansible keyword, or "" if ``key`` is not one."""
+    return KEYWORD_HINTS.get(key) or (_OTHER_LOOP if key.startswith("with_") else "")
 
 
 def module_hint(key: str, builtins: Builtins) -> str:
@@ -143,7 +171,7 @@ def foreign_keys(
     """Yield the path of each Ansible name in a list of plays or tasks, and a message for it."""
     for index, entry in enumerate(as_list(entries)):
         for key, value in as_dict(entry).items():
-            hint = KEYWORD_HINTS.get(key) or module_hint(key, builtins)
+            hint = keyword_hint(key) or module_hint(key, builtins)
             if hint and key not in builtins:
                 yield (*path, index, key), f"{key!r} is from Ansible: {hint}"
             if key in _TASK_LISTS:

@@ -10,7 +10,7 @@ from msgspec import Meta
 
 from preflight.project.nested import as_dict, as_list, texts_with_paths
 from preflight.project.parsing.suggest import nearest, synonym_in
-from preflight.project.playbook.ansible import KEYWORD_HINTS, by_name, module_hint
+from preflight.project.playbook.ansible import KEYWORD_HINTS, by_name, keyword_hint, module_hint
 from preflight.project.playbook.model import Builtins, ModuleSyntax, OtherModule
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import Violation, violations
@@ -26,7 +26,10 @@ _KEY_HINTS = KEYWORD_HINTS | {
     "targets": "only a playbook has targets: set them above 'tasks', or use 'when'",
     **dict.fromkeys(PARSERS, "it belongs under a playbook's 'rollout'"),
     "warnings": "it belongs in preflight.yml; a task has 'ignore_warnings'",
-    "vars": "tasks have no variables: define them above 'tasks'",
+    "vars": (
+        "tasks have no variables: define them in the playbook's 'vars' or the role's "
+        "vars/main.yml, or give them to an action under 'with'"
+    ),
 }
 _ACTION_KEY_HINTS = _KEY_HINTS | {
     "import": "only playbooks can import; call another action with 'uses'",
@@ -136,7 +139,7 @@ def file_violations(document: object, kind: type, builtins: Builtins) -> list[Vi
     """Validate the top level of a playbook or action file against ``kind``."""
     errors = violations(document, kind, templates=False)
     hints = _ACTION_KEY_HINTS if kind is RawAction else _KEY_HINTS
-    return _with_hints(errors, {**_module_hints(errors, builtins), **hints})
+    return _with_hints(errors, {**_ansible_hints(errors, builtins), **hints})
 
 
 def task_violations(
@@ -159,7 +162,7 @@ def task_violations(
         message = "takes no tasks: list them after the others, each with `always: true`"
         errors = [error for error in errors if error.path[:1] != ("always",)]
         errors.append(Violation(("always",), message))
-    hints = _module_hints(errors, builtins) | _KEY_HINTS
+    hints = _ansible_hints(errors, builtins) | _KEY_HINTS
     if as_dict(fields.get("args")):  # Ansible's keyword, since our param is a list
         params = [name for name in params if name != "args"]
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))
@@ -195,9 +198,9 @@ def _with_value_hint(error: Violation, params: object, hints: Mapping[str, str])
     return error._replace(message=f"{error.message}: {hint}") if hint else error
 
 
-def _module_hints(errors: list[Violation], builtins: Builtins) -> dict[str, str]:
+def _ansible_hints(errors: list[Violation], builtins: Builtins) -> dict[str, str]:
     unknown = (str(error.path[0]) for error in errors if error.key and len(error.path) == 1)
-    return {key: module_hint(key, builtins) for key in unknown}
+    return {key: keyword_hint(key) or module_hint(key, builtins) for key in unknown}
 
 
 def is_mistyped_module(violation: Violation, builtins: Builtins) -> bool:
@@ -211,7 +214,8 @@ def as_unknown_module(errors: list[Violation], builtins: Builtins) -> list[Viola
     """Reword the errors of a task without a module, if only one key can be meant as its module."""
     known = [*RawTask.__struct_encode_fields__, *builtins]
     unknown = (str(error.path[0]) for error in errors if error.key and len(error.path) == 1)
-    names = [key for key in unknown if key not in _KEY_HINTS and not nearest(key, known)]
+    without_hint = (key for key in unknown if key not in _KEY_HINTS and not keyword_hint(key))
+    names = [key for key in without_hint if not nearest(key, known)]
     if len(names) != 1:
         return None
     hint = (

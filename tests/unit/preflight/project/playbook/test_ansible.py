@@ -97,6 +97,13 @@ def test_hints_for_variables_have_values(tmp_path):
         ("shell: echo hi", "write {script: …}"),
         ("debug: msg=hi", "instead of key=value"),
         ("shell: {cmd: a}, args: {creates: /a}", "the module's own map"),
+        ("debug: {msg: a}, with_nested: [a, b]", "write `for_each: [a, b]`"),
+        ("debug: {msg: a}, with_first_found: [a]", "cannot search for a file"),
+        ("service: {name: a, scope: user}", "'become: true' and no become user"),
+        ("service: {name: a}, become_user: a", "a 'service' task needs root"),
+        ("sync: {src: /a, dest: /b}, delegate_to: a", "write 'remote_src'"),
+        ("apt: {name: a}", "leaves out recommended packages"),
+        ("package: {name: a}", "leaves out recommended packages"),
         ("pause: {seconds: 1}", "cmd: sleep"),
         ("meta: end_host", "give the remaining tasks a 'when'"),
         ("apt_repository: {repo: a}", "/etc/apt/sources.list.d"),
@@ -131,6 +138,7 @@ def test_hint_keeps_the_meaning(tmp_path, task, hint):
     [
         ("file: {path: /a, state: directory, recurse: true}", "use the module 'directory'"),
         ("file: {src: /a, path: /b, state: link, force: true}", "use the module 'symlink'"),
+        ("local_action: stat path=/a", "use another playbook"),
         ("make: {chdir: /a}", "unknown key 'make': no built-in module has this name"),
     ],
 )
@@ -219,11 +227,62 @@ def test_hint_for_async_overlaps_tasks_and_limits_their_time(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("module", "text"), [("sysctl", "sysctl -w"), ("locale_gen", "locale-gen"), ("mount", "fstab")]
+    ("module", "text"),
+    [
+        ("sysctl", "sysctl -w"),
+        ("locale_gen", "locale-gen"),
+        ("mount", "fstab"),
+        ("apt", "apt-get install"),
+        ("include_vars", "kiosk_browsers"),
+    ],
 )
 def test_hint_leads_to_its_recipe(tmp_path, module, text):
-    (topic,) = re.findall(r"'preflight help (\w+)'", MODULE_HINTS[module])
-    assert text in Site(tmp_path).run("help", topic)
+    (topic,) = re.findall(r"'preflight help ([\w ]+)'", MODULE_HINTS[module])
+    assert text in Site(tmp_path).run("help", *topic.split())
+
+
+def test_advice_for_variables_and_blocks_works_in_a_role_from_galaxy(tmp_path):
+    page = (Path(__file__).parents[5] / "docs/start/ansible.md").read_text(encoding="utf-8")
+    (recipe,) = re.findall(r"# roles/kiosk/vars/main.yml\n(.*?)```", page, re.DOTALL)
+    site = Site(tmp_path)
+    role = "roles/jnv.kiosk"
+    site.write(f"{role}/defaults/main.yml", "kiosk_browser: chromium")
+    site.write(f"{role}/vars/main.yml", recipe + "greeting: '{{ said.stdout }}'")
+    site.write(f"{role}/templates/start.j2", "{{ kiosk_browser_command }} {{ true }}")
+    site.write(
+        f"{role}/action.yml",
+        "tasks: [{shell: {script: echo hi}, register: said}, {debug: {msg: '<{{ greeting }}>'}},"
+        " {uses: jnv.kiosk/part}]",
+    )
+    site.write(f"{role}/part/action.yml", "tasks: [file: {content_template: start.j2, dest: out}]")
+    site.playbook({"uses": "jnv.kiosk"})
+    assert "<hi>" in site.apply("-e", "kiosk_browser=firefox")
+    assert site.read("out") == "firefox-esr --kiosk True"
+    site.playbook({"uses": "jnv.kiosk/prat"})
+    assert "did you mean 'jnv.kiosk/part'?" in site.run("validate", "site.yml", code=2)
+    site.playbook({"uses": "example.org/org/repo"})
+    assert "has no revision" in site.run("validate", "site.yml", code=2)
+
+
+def test_ansibles_forms_of_extra_vars_get_a_form_that_works(tmp_path):
+    site = Site(tmp_path)
+    task = {"debug": {"msg": "<{{ item }}>"}, "for_each": "{{ urls }}"}
+    site.playbook(task, vars={"urls": ["old"]})
+    output = site.apply("-e", '{"urls":["https://a.example/?a=1"]}')
+    assert "unused_override" in output
+    (form,) = re.findall(r"a list as '(.*)'", output)
+    assert "<b>" in site.apply("-e", form.replace("NAME", "urls"))
+    assert form in site.apply("-e", '{"urls":["a"]}', code=2)
+    assert "group_vars" in site.apply("-e", "@file.yml", code=2)
+
+
+@pytest.mark.parametrize(
+    ("name", "is_typo"), [("kiosk_browser_command", False), ("kiosk_browser_chorme_bn", True)]
+)
+def test_common_prefix_is_not_enough_for_a_suggestion(tmp_path, name, is_typo):
+    site = Site(tmp_path)
+    site.playbook({"debug": {"var": name}}, vars={"kiosk_browser_chrome_bin": "a"})
+    assert ("did you mean" in site.run("validate", "site.yml", code=2)) == is_typo
 
 
 def test_hint_for_ini_file_edits_only_its_section(tmp_path):
