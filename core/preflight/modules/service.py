@@ -786,8 +786,8 @@ BUILTIN = Builtin(
         "daemon_reload": "leave it out, or delete the task if it does nothing else: a service task "
         "reloads systemd if the files of its unit have changed, or those of the service that its "
         "timer starts",
-        "scope": "for a user's unit, write 'user: NAME'; the task needs root, so give it "
-        "'become: true' and no become user",
+        "scope": "for a user's unit, write 'user: NAME'; the task needs root, so keep "
+        "become, but without a become user",
     },
     trial=_trial,
 )

@@ -564,13 +564,17 @@ BUILTIN = Builtin(
     sources=("src",),
     category="software",
     effects=_effects,
-    ansible={"apt dnf yum package": "{packages: [mpv, git]}"},
+    ansible={
+        "apt dnf yum package": "{packages: [mpv, git]}",
+        "dpkg_selections": "{packages: [{name: mpv, hold: true}]}",
+    },
     param_hints={
         "name": "write 'packages: [mpv]'",
         "state": "give each entry of 'packages' that value as its 'ensure'",
         "state=present state=installed": "remove it: the packages are installed by default",
         "state=latest": "write 'packages: [{name: mpv, ensure: latest}]'",
         "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'",
+        "upgrade=safe upgrade=dist upgrade=full": "write `upgrade: true`, which is like safe",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
         "install_recommends": "remove it: recommended packages are always left out; to get them, "
         "see 'preflight help recommended packages'",

@@ -58,6 +58,7 @@ from preflight.modules.windows.support.installers import InstallerModule
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check, script
 from preflight.project.nested import as_dict, as_list
+from preflight.project.playbook.model import OtherModule
 from preflight.system import packed
 
 _ON_TARGET = re.compile(r"[A-Za-z]:[\\/]|\\|//|%")
@@ -296,8 +297,10 @@ BUILTIN = Builtin(
     elevation=ALWAYS,
     ansible={"win_package": f"{{{_EXAMPLE}}}"},
     param_hints={
-        "name": "this module runs Windows installers; on Linux use 'system_package', which "
-        "leaves out recommended packages: see 'preflight help recommended packages'",
+        "name": OtherModule(
+            "this module runs Windows installers; on Linux use 'system_package', which leaves out "
+            "recommended packages: see 'preflight help recommended packages'"
+        ),
         "path product_id": f"write `{_EXAMPLE}`; get a URL with 'download' first",
         "arguments": "write `packages: [{product_id: Player, source: setup.exe, args: [/S]}]`",
         "creates_path creates_service creates_version": (

@@ -20,8 +20,8 @@ def by_name(hints: Mapping[str, str]) -> dict[str, str]:
 
 
 _MOVE_TASKS = (
-    "move the tasks to an action, which in a role is roles/NAME/PART/action.yml, and call it with "
-    "'uses: NAME/PART'"
+    "move the tasks to an action and call it with 'uses'; in a role, that is "
+    "roles/NAME/PART/action.yml and 'uses: NAME/PART'"
 )
 _VARS_PLACES = "the playbook's 'vars' or the role's vars/main.yml"
 _MOVE_VARS = (
@@ -95,7 +95,7 @@ KEYWORD_HINTS = by_name(
             "write `become: {user: kiosk}`, on Windows with that account's 'password'; but a "
             "'service' task needs root, so it keeps 'become: true' and takes the param 'user'"
         ),
-        "check_mode": "write `read_only: true` for a command that may run in dry runs too",
+        "check_mode": "for check_mode: false on a command that only reads, write `read_only: true`",
         "delay": "remove it: the pause between 'retries' grows automatically",
         "delegate_to": (
             "a task always runs on its target: to copy within the target, write 'remote_src' "
