@@ -117,12 +117,12 @@ async def diff_states(
                     continue
                 skip = None if task.key in due else skipped.get(task.key)
                 if skip and (before is None or skip.at >= before.at):
-                    basis = await bases.of(inputs, plan.host, {})
+                    basis = await bases.of(inputs, plan.host, _templates_of(inputs, skip.basis))
                     if _stays_skipped(inputs, scopes, skip.basis, basis):
                         continue
                 row = await _compare(inputs, before, digests, secrets.mask)
                 if row.verdict == "same" and before is not None and before.basis is not None:
-                    basis = await bases.of(inputs, plan.host, {})
+                    basis = await bases.of(inputs, plan.host, _templates_of(inputs, before.basis))
                     if parts := _changed_parts(inputs, before.basis, basis):
                         row = row._replace(verdict="changed", params=parts)
                 is_edited_failure = row.verdict == "changed" and before and before.partial
@@ -140,11 +140,17 @@ def _keep_latest(results: dict[str, TaskState], key: str, result: TaskState | No
         results[key] = result
 
 
+def _templates_of(inputs: TaskInputs, stored: Basis | None) -> dict[str, list[str]]:
+    """Return the template files of a stored basis, which covers the variables that they read."""
+    files = stored.files if stored else {}
+    return {param: files[param] for param in inputs.module.templates if param in files}
+
+
 def _stays_skipped(
     inputs: TaskInputs, scopes: Scopes, stored: Basis | None, current: Basis
 ) -> bool:
     """Return whether nothing but another task's result could make a skipped task run."""
-    if stored is None or replace(stored, sources="", files={}) != current:
+    if stored is None or replace(stored, sources=current.sources, files=current.files) != current:
         return False
     task, items = inputs.spec, inputs.items
     try:
