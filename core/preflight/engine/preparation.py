@@ -80,6 +80,7 @@ from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
+from preflight.validation.template_files import TemplateFiles, template_files
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
     guarded_ansible_vars,
@@ -170,6 +171,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         with pause_collector():
             return find_conflicts(self.plans, self.discovery.names)
 
+    @cached_property
+    def templates(self) -> TemplateFiles:
+        """The template files that are known before the run."""
+        return template_files(self.playbook, self.plans)
+
     def plan_rollout(self, *, with_history: bool = True) -> RolloutPlan | None:
         """Return the waves in which to apply the plans, if any. Raises :class:`ConfigError`.
 
@@ -246,12 +252,12 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
         warnings += overridden_import_vars(self.playbook, self.plans)
-        warnings += guarded_ansible_vars(self.playbook, self.plans)
         warnings += changed_variables(self.playbook, self.plans)
+        warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
-        warnings += silent_mistakes(self.playbook, self.plans)
-        warnings += shadowed_vars(self.playbook, self.plans)
+        warnings += silent_mistakes(self.playbook, self.plans, self.templates)
+        warnings += shadowed_vars(self.playbook, self.plans, self.templates)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)

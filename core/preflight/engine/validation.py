@@ -28,7 +28,7 @@ from preflight.validation.tasks import (
     source_warnings,
     unsupported_tasks,
 )
-from preflight.validation.template_files import template_files, template_problems
+from preflight.validation.template_files import selected_files, template_problems
 from preflight.validation.variables import undefined_vars
 from preflight.warnings import NamedWarning, Warn
 
@@ -38,7 +38,7 @@ _TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
 def blocking_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that prevent a run. A variable that only some targets lack is not one."""
     _ask_about_become(prepared)
-    files = template_files(prepared.playbook)
+    files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(prepared.playbook, prepared.plans, on_all=True, files=files)
     params = param_errors(prepared, conditional_sources=True)
     return [*undefined, *template_problems(files), *params]
@@ -71,7 +71,7 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
 
 def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
-    files = template_files(prepared.playbook)
+    files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(prepared.playbook, prepared.plans, files=files)
     secrets, _ = validate_secrets(prepared.plans, prepared.vault, prepared.playbook)
     # Without an inventory, the platforms that the playbook is meant for are unknown.
@@ -85,7 +85,17 @@ def all_errors(prepared: Prepared) -> list[Problem]:
 def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     """Return all warnings, including those that only ``validate`` reports."""
     finders = _VALIDATE_ONLY.values()
-    return [*prepared.warnings(), *(warning for find in finders for warning in find(prepared))]
+    found = (warning for find in finders for warning in find(prepared))
+    return [*prepared.warnings(), *found, *_undefined_in_optional_templates(prepared)]
+
+
+def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarning]:
+    """Yield the undefined variables that are no error, because their template may not be needed."""
+    playbook, files = prepared.playbook, selected_files(prepared.templates, only_warns=True)
+    if paths := {str(file.path) for group in files.values() for file in group}:
+        for problem in undefined_vars(playbook, prepared.plans, files=files, each_use=True):
+            if problem.file in paths:
+                yield playbook.as_warning(Warn.UNDEFINED_NAME, problem)
 
 
 def validate_only_errors(prepared: Prepared) -> list[NamedWarning]:
@@ -134,6 +144,8 @@ def _missing_sources(prepared: Prepared) -> Iterator[NamedWarning]:
 def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:
     playbook = prepared.playbook
     for problem in conditional_param_problems(playbook, prepared.discovery, prepared.plans):
+        yield playbook.as_warning(Warn.INVALID_PARAM, problem)
+    for problem in template_problems(selected_files(prepared.templates, only_warns=True)):
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
 
 

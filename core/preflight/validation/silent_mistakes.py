@@ -13,19 +13,21 @@ from preflight.project.nested import texts_in, texts_with_paths
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.used_vars import Text, texts_of
 from preflight.project.variables import value_at
-from preflight.validation.template_files import template_files
+from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _SUSPECT = re.compile(r"\|\s*(default|d|join)\b|defined\b|\*")
 _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 
 
-def silent_mistakes(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
+def silent_mistakes(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> Iterator[NamedWarning]:
     """Yield the mistakes in the tasks, their template files, and the playbook's variables."""
-    finder, files = _Finder(plans), template_files(playbook)
+    finder = _Finder(plans)
     for task in playbook.tasks:
         texts = list(texts_of(task))
-        if file := files.get(task.key):
+        for file in files.get(task.key, ()):
             texts.append(Text(file.text, file.names, texts[0].inputs, file=True))
         for text in texts:
             yield from map(task.warning, finder.mistakes(text))

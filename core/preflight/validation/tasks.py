@@ -28,7 +28,6 @@ from preflight.project.parsing.text_file import MAX_FILE_BYTES
 from preflight.project.playbook.model import (
     Playbook,
     TaskSpec,
-    is_builtin_action,
     resolve_source,
     users_folder,
 )
@@ -36,10 +35,12 @@ from preflight.project.playbook.source_hints import is_only_in_templates, missin
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
 from preflight.system.paths import case_hint, expand_user
-from preflight.validation.prerender import later_items, prerender, prerender_item
+from preflight.validation.named_sources import source_items
+from preflight.validation.prerender import failure_counts, later_items, prerender, prerender_item
 
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
 _NAME = re.compile(r"\b(?!vars\b)[A-Za-z_]\w*")
+_MAX_MISSING = 10  # sources reported per loop
 
 
 @pause_collector()
@@ -92,6 +93,8 @@ def known_param_problems(
                 reader = task if runs else _certain_reader(written, renderer)
                 if reader is not None:
                     problems += _missing_sources(reader, playbook.path, installers=False)
+                found = _item_source_problems(written, playbook.path, plans, renderer, runs=runs)
+                problems += islice((each for each, is_error in found if is_error), _MAX_MISSING)
             continue
         if runs:
             problems += _plugin_problems(task, discovery)
@@ -102,7 +105,7 @@ def known_param_problems(
 
 def _later_item_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[Problem]:
     """Validate the params of a loop's items after the first, if a failure would count."""
-    if task.for_each is None or not _failure_counts(task):
+    if task.for_each is None or not failure_counts(task):
         return
     for number, scope in later_items(task, renderer):
         try:
@@ -119,8 +122,12 @@ def source_warnings(
     """Report missing installers and conditional sources, which a clone may lack on purpose."""
     renderer, selected = OfflineRenderer.shared_by(plans), _not_skipped(plans)
     for task in _source_readers(playbook, discovery.names, plans):
-        reader = None
-        if not _always_runs(task, selected):
+        reader, runs = None, _always_runs(task, selected)
+        found = _item_source_problems(task, playbook.path, plans, renderer, runs=runs)
+        yield from islice(
+            (each for each, is_error in found if not (is_error and runs)), _MAX_MISSING
+        )
+        if not runs:
             reader = _certain_reader(task, renderer)
             if reader is None and _copies_a_template(task, playbook.path):
                 reader = task
@@ -129,6 +136,36 @@ def source_warnings(
                 reader = prerender(task, renderer)
         if reader is not None:
             yield from _missing_sources(reader, playbook.path, installers=True)
+
+
+def _item_source_problems(
+    task: TaskSpec,
+    playbook: Path,
+    plans: Sequence[TargetPlan],
+    renderer: OfflineRenderer,
+    *,
+    runs: bool,
+) -> Iterator[tuple[Problem, bool]]:
+    """Yield each missing source of a loop's items, and whether it is certain to fail the run.
+
+    ``runs`` says that the task has no condition. Its first item is then checked with its params.
+    """
+    if task.for_each is None:
+        return
+    builtin = BUILTINS[task.module]
+    may_create_sources = builtin.creates_files and _has_local_target(plans)
+    for item in source_items(task, (*builtin.sources, *builtin.optional_sources), renderer):
+        is_first = item.number == 1
+        if (is_first and runs) or not (item.is_enabled or _copies_a_template(item.task, playbook)):
+            continue
+        is_error = item.is_certain and bool(builtin.sources)  # an installer may not be needed
+        is_error = is_error and (is_first or not may_create_sources)
+        for problem in _missing_sources(item.task, playbook, installers=True):
+            yield problem, is_error
+
+
+def _has_local_target(plans: Sequence[TargetPlan]) -> bool:
+    return any(plan.host.transport == "local" for plan in plans)
 
 
 def _copies_a_template(task: TaskSpec, playbook: Path) -> bool:
@@ -143,7 +180,7 @@ def _source_readers(
     playbook: Playbook, plugins: Collection[str], plans: Sequence[TargetPlan]
 ) -> Iterator[TaskSpec]:
     """Yield the selected built-in tasks, up to one that may create files on the controller."""
-    has_local_target = any(plan.host.transport == "local" for plan in plans)
+    has_local_target = _has_local_target(plans)
     selected = _not_skipped(plans)
     for task in playbook.tasks:
         is_plugin = not is_builtin(task.module, plugins)
@@ -201,7 +238,7 @@ def _incompatibility(
     message = builtin.requires.incompatibility(task.module, runtime, transport)
     if message or not runtime or not isinstance(builtin.module, ValidatesOnRuntime):
         return message
-    later = later_items(task, renderer) if _failure_counts(task) else ()
+    later = later_items(task, renderer) if failure_counts(task) else ()
     place = ""
     try:
         _validate_on(builtin.module, runtime, prerender(task, renderer))
@@ -246,13 +283,7 @@ def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
 
 def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
-    return _failure_counts(task) and _decided(task, renderer) is True
-
-
-def _failure_counts(task: TaskSpec) -> bool:
-    if is_builtin_action(task.file.parent):  # it checks its inputs, and names them as the user does
-        return False
-    return not (task.tolerates_failure or task.on_change)
+    return failure_counts(task) and _decided(task, renderer) is True
 
 
 def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:

@@ -2,23 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from preflight.errors import Problem
-from preflight.project.playbook.model import Playbook
+from preflight.plan.offline import OfflineRenderer
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import read_template
-from preflight.project.templating.template import check_template_file, required_vars
+from preflight.project.templating.template import check_template_file, has_template, required_vars
+from preflight.validation.named_sources import source_items
+
+_PARAM = "content_template"
 
 
 class TemplateFile(NamedTuple):
-    """A template file, the loop variables in scope, and the variables that it requires."""
+    """A template file, the loop variables in scope, and the variables that it requires.
+
+    If a template gives its name and the run may do without it, its faults are only warnings.
+    """
 
     path: Path
     text: str
     names: tuple[str, ...]
     needs: frozenset[tuple[str, ...]]
+    only_warns: bool
 
     def problem(self, message: str, line: int) -> Problem:
         """Return a problem located at ``line`` of this file."""
@@ -30,20 +39,44 @@ class TemplateFile(NamedTuple):
         return before.count("\n") + 1 if match else 0
 
 
-def template_files(playbook: Playbook) -> dict[str, TemplateFile]:
-    """Return the readable template files by task key."""
-    files: dict[str, TemplateFile] = {}
-    for task in playbook.tasks:
-        if template := read_template(task, playbook):
-            path, text = template
-            needs = required_vars(text, names=task.item_names, file=True)
-            files[task.key] = TemplateFile(path, text, task.item_names, needs)
+TemplateFiles = Mapping[str, Sequence[TemplateFile]]
+"""The template files of each task, by its key. A loop may have several."""
+
+
+def template_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> TemplateFiles:
+    """Return the readable template files whose names are the same for all targets."""
+    tasks = [task for task in playbook.tasks if _PARAM in task.params]
+    named = {task.key: task for task in tasks if has_template(task.params[_PARAM])}
+    files = {task.key: _read([(task, False)], playbook) for task in tasks}
+    if named:
+        renderer = OfflineRenderer.shared_by(plans)
+        running = {t.key for p in plans for t in p.all_tasks if t.key not in p.skipped_by_tag}
+        for key in running & named.keys():
+            items = source_items(named[key], [_PARAM], renderer)
+            files[key] = _read([(item.task, not item.is_certain) for item in items], playbook)
     return files
 
 
-def template_problems(files: Mapping[str, TemplateFile]) -> Iterator[Problem]:
+def _read(readers: Sequence[tuple[TaskSpec, bool]], playbook: Playbook) -> list[TemplateFile]:
+    """Read the file of each task, which is paired with its ``only_warns``."""
+    files: dict[Path, TemplateFile] = {}
+    for task, only_warns in readers:
+        if template := read_template(task, playbook):
+            path, text = template
+            if path not in files or not only_warns:
+                needs = required_vars(text, names=task.item_names, file=True)
+                files[path] = TemplateFile(path, text, task.item_names, needs, only_warns)
+    return list(files.values())
+
+
+def selected_files(files: TemplateFiles, *, only_warns: bool) -> TemplateFiles:
+    """Return the files whose faults are warnings, or those whose faults are errors."""
+    return {key: [f for f in group if f.only_warns == only_warns] for key, group in files.items()}
+
+
+def template_problems(files: TemplateFiles) -> Iterator[Problem]:
     """Report syntax errors and unknown facts in template files."""
-    for file in files.values():
+    for file in (file for group in files.values() for file in group):
         line, message = check_template_file(file.text, file.names)
         if message:
             fact = message.partition(" ")[0]  # unknown facts come without a line number

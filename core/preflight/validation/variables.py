@@ -32,7 +32,7 @@ from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating import ansible_names
 from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import OVERRIDE_FORMS, value_at
-from preflight.validation.template_files import TemplateFile, template_files
+from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _MISSING = object()
@@ -53,7 +53,7 @@ def undefined_vars(
     *,
     on_all: bool = False,
     each_use: bool = False,
-    files: Mapping[str, TemplateFile] = {},
+    files: Mapping[str, Sequence[TemplateFile]] = {},
 ) -> list[Problem]:
     """Report variables that a task certainly needs and a target does not define.
 
@@ -100,11 +100,9 @@ def undefined_vars(
         hint = _role_hint(playbook, step, name) or hint
         hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
         message = f"vars.{name} is not defined{where}{hint}"
-        file = files.get(key)
-        if file is not None and tuple(name.split(".")) in file.needs:
-            problem = file.problem(message, file.line_of(name))
-        else:
-            problem = step.problem(message)
+        path = tuple(name.split("."))
+        file = next((file for file in files.get(key, ()) if path in file.needs), None)
+        problem = file.problem(message, file.line_of(name)) if file else step.problem(message)
         uses.setdefault(message, []).append(problem)
     problems = [each for group in uses.values() for each in (group if each_use else group[:1])]
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
@@ -147,9 +145,11 @@ def _role_hint(playbook: Playbook, step: TaskSpec | Action, name: str) -> str:
     return ""
 
 
-def undefined_on_some(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+def undefined_on_some(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> list[NamedWarning]:
     """Warn before an apply about the variables for whose lack some targets will fail."""
-    problems = undefined_vars(playbook, plans, files=template_files(playbook), each_use=True)
+    problems = undefined_vars(playbook, plans, files=files, each_use=True)
     return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
 
 
@@ -213,9 +213,10 @@ def _may_evaluate(condition: str, task: TaskSpec, plan: TargetPlan) -> bool:
     return False
 
 
-def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
+def guarded_ansible_vars(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> Iterator[NamedWarning]:
     """Warn about Ansible's own variables where a default or a condition hides their absence."""
-    files = template_files(playbook)
     registered = {task.register for task in playbook.tasks} | set(every_value({}, playbook.tasks))
 
     def unset(texts: Iterable[Text], needed: _Paths) -> list[str]:
@@ -229,8 +230,7 @@ def guarded_ansible_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Ite
 
     for task in playbook.tasks:
         texts = list(texts_of(task))
-        if file := files.get(task.key):
-            texts.append(Text(file.text, file.names, file=True))
+        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
         if any(_ANSIBLE_NAME.search(text.text) for text in texts):
             for name in unset(texts, _needed(task, files)):
                 yield task.warning(_ansible_variable(name))
@@ -296,7 +296,7 @@ def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable
     return did_you_mean(last, sorted(candidates - {last})) or ansible_hint
 
 
-def _needed(step: TaskSpec | Action, files: Mapping[str, TemplateFile]) -> _Paths:
+def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     if step.when is False or any(action.when not in (None, True) for action in step.actions):
         return frozenset()
@@ -312,8 +312,7 @@ def _needed(step: TaskSpec | Action, files: Mapping[str, TemplateFile]) -> _Path
     required |= _required_by(step.become)
     for text in step.result_conditions:
         required |= required_vars(text, condition=True, names=(*step.item_names, step.result_name))
-    if step.key in files:
-        required |= files[step.key].needs
+    required = required.union(*(file.needs for file in files.get(step.key, ())))
     return _without_inputs(required, outer)
 
 
@@ -478,7 +477,9 @@ def _passing(name: str, default: object) -> str:
     return f"{name}: '{{{{ {quoted} }}}}'"
 
 
-def shadowed_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
+def shadowed_vars(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> Iterator[NamedWarning]:
     """Warn where a built-in name is read like the variable of that name, which it hides."""
     fields: dict[str, set[str]] = {}
     for plan in plans:
@@ -488,11 +489,9 @@ def shadowed_vars(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[N
         return
     from preflight.validation.conditions import lookups
 
-    files = template_files(playbook)
     for task in playbook.tasks:
         texts = list(texts_of(task))
-        if file := files.get(task.key):
-            texts.append(Text(file.text, file.names, file=True))
+        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
         paths = {path for text in texts for path in lookups(text)}
         for name in sorted(fields):
             if any(path[0] == name and fields[name].issuperset(path[1:2]) for path in paths):

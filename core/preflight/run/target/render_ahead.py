@@ -6,6 +6,8 @@ turn. A task that may not run, or may fail, does not count. The run takes over w
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
@@ -13,7 +15,7 @@ from preflight.events import Status
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.template import evaluate_condition
+from preflight.project.templating.template import evaluate_condition, has_template
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
@@ -40,6 +42,7 @@ async def render_ahead(plan: TargetPlan, context: TargetContext) -> dict[int, Ta
                 module = context.module_inputs(spec.module)
                 inputs = TaskInputs(spec, scopes.of(spec), module, context.playbook)
                 _render(inputs)
+                _render_each_file(inputs)
                 if not spec.reads:
                     rendered[index] = inputs
         except PreflightError as exc:
@@ -103,6 +106,38 @@ def _render(inputs: TaskInputs) -> None:
             first_error = first_error or exc
     if first_error is not None:
         raise first_error
+
+
+def _render_each_file(inputs: TaskInputs) -> None:
+    """Render each template file that a loop's items name. One good item per file is enough."""
+    items, written = inputs.items, inputs.spec.params
+    params = [param for param in inputs.module.templates if has_template(written.get(param))]
+    if not (items.is_loop and params):
+        return
+    readers: dict[str, list[int]] = {}
+    for index in items.indexes:
+        with suppress(PreflightError):  # it needs a result, or fails at its turn
+            if items.is_enabled(index):
+                readers.setdefault(repr(items.args(index, params)), []).append(index)
+    for indexes in readers.values():
+        if error := _error_of_all(inputs, indexes):
+            raise error
+
+
+def _error_of_all(inputs: TaskInputs, indexes: list[int]) -> PreflightError | None:
+    """Return the first error, if none of these items can be rendered."""
+    first_error: PreflightError | None = None
+    for index in indexes:
+        try:
+            touches = inputs.effects(inputs.items.args(index)).touches
+            if not any(touch.verb == "deletes" for touch in touches):  # that reads no template
+                _render_item(inputs, index)
+                return None
+        except PreflightError as exc:
+            if exc.reason is not Reason.TEMPLATE_ERROR:
+                return None
+            first_error = first_error or exc
+    return first_error
 
 
 def _render_item(inputs: TaskInputs, index: int) -> None:
