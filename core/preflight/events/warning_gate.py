@@ -56,8 +56,13 @@ class WarningGate:
         """Whether the run has reported a warning as an error, which makes it fail."""
         self._pending: dict[str, dict[_Source, WarningError]] = {}  # the first errors, by target
 
-    def decide(self, event: Diagnostic | PluginWarning, item: int | None = None) -> Event | None:
-        """Return a warning's event as it is, an error in its place, or ``None`` if ignored."""
+    def decide(
+        self, event: Diagnostic | PluginWarning, item: int | None = None, *, stops: bool = True
+    ) -> Event | None:
+        """Return a warning's event as it is, an error in its place, or ``None`` if ignored.
+
+        Unless it ``stops`` its task or target, an error only fails the run.
+        """
         if self.policy.is_ignored(event.code):
             return None
         if not self.policy.is_error(event.code):
@@ -65,7 +70,8 @@ class WarningGate:
         is_plugin = isinstance(event, PluginWarning)
         text = f"plugin {event.plugin}: {event.detail}" if is_plugin else event.summary
         error = WarningError(event.code, error_text(text, event.code))
-        self._pending.setdefault(event.target, {}).setdefault(_Source(event.task, item), error)
+        if stops:
+            self._pending.setdefault(event.target, {}).setdefault(_Source(event.task, item), error)
         return Diagnostic(
             target=event.target,
             task=event.task,

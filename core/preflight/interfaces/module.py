@@ -225,18 +225,19 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         output = self.item_output(index) if self.item_output else self.output
         return msgspec.structs.replace(self, item_index=index, output=output)
 
-    def warn(self, warning: NamedWarning) -> None:
+    def warn(self, warning: NamedWarning, *, stops: bool = True) -> None:
         """Report something that the operator should fix or know, unless they ignore it.
 
         Targets share a warning if its text is equal, so leave out PIDs and temporary names. This
-        never raises. Warn in the check if you can: an ``error`` then prevents the change.
+        never raises. Warn in the check if you can: an ``error`` then prevents the change. A
+        task that leaves out the change by itself can go on: see :meth:`WarningGate.decide`.
         """
         event = warning_event(warning, self.target.name, self.task)
         if event.code in self.ignored_warnings or self.warning_gate.policy.is_ignored(event.code):
             return
         if self.on_warning is not None:
             self.on_warning(warning)
-        elif (decided := self.warning_gate.decide(event, self.item_index)) is not None:
+        elif (decided := self.warning_gate.decide(event, self.item_index, stops=stops)) is not None:
             self.emit(decided)
             if decided is event:
                 self.note(event.summary)

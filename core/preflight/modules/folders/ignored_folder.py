@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.undoing import is_forbidden, of_update, of_upload
+from preflight.modules.transfers.deletion import is_content
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.goal import Goal
 from preflight.modules.transfers.names import fold_name
@@ -140,10 +141,10 @@ def _notes_names(ctx: TaskContext) -> bool:
 
 
 def _digest(source: Tree, *, with_times: bool = False, keep: Sequence[str] = ()) -> str:
-    """Return a digest of the names and contents, except for those that match ``keep``."""
+    """Return a digest of the files' names and contents, except for those that match ``keep``."""
     digest, kept = hashlib.sha256(), Excludes(keep)
     for name in sorted(source.entries):
-        if not (keep and kept.covers(name)):
-            entry = source.entries[name]
+        entry = source.entries[name]
+        if is_content(name, entry.kind) and not (keep and kept.covers(name)):
             digest.update(ascii((name, entry.sha256, entry.stamp if with_times else "")).encode())
     return digest.hexdigest()[:16]

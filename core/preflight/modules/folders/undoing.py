@@ -2,8 +2,12 @@
 
 Earlier releases made such a change, so by default it is made, after a warning. If the project has
 made that warning an error, the change must not happen. The rest of the task is still wanted, as
-when a colleague with an old film edits the playlist. So the files are left alone, and the warning
-is ``ignored_files_kept``.
+when a colleague with an old film edits the playlist. So the files are left alone:
+
+- If the target only keeps more than the source has, that is normal in a clone without the films.
+  It gets the same warning.
+- If a file of the source is held back, the operator may have wanted it there. So the run goes on,
+  but fails at its end.
 """
 
 from __future__ import annotations
@@ -28,6 +32,7 @@ class Undoing(NamedTuple):
     if_made: str
     if_left: str
     advice: str
+    left_warning: Warn = Warn.OLDER_VERSION
 
     def settle(self, ctx: TaskContext) -> frozenset[str]:
         """Warn, and return the files that have to be left alone."""
@@ -35,7 +40,7 @@ class Undoing(NamedTuple):
             return frozenset()
         advice = f"{self.advice} on purpose, {Advice.IGNORE_WARNING.format(warning=self.warning)}"
         if is_forbidden(self.warning, ctx):
-            ctx.warn(Warn.IGNORED_FILES_KEPT.saying(f"{self.if_left}: {advice}"))
+            ctx.warn(self.left_warning.saying(f"{self.if_left}: {advice}"), stops=False)
             return frozenset(self.names)
         ctx.warn(self.warning.saying(f"{self.if_made}: {advice}"))
         return frozenset()
@@ -48,13 +53,13 @@ def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
 def of_replacement(goal: Goal, names: Collection[str]) -> Undoing:
     """Removing the copy is no fix here: it would delete the film where it is not yet replaced."""
     what = f"a version of {named(names)} that another checkout has replaced in {goal.path}"
-    fix = f"put the new version into {goal.origin}, from your colleague or with preflight fetch"
+    fix = f"if that was meant, get the new one into {goal.origin}, as with preflight fetch"
     return _of_older_version(names, what, fix)
 
 
 def of_removal(goal: Goal, names: Collection[str]) -> Undoing:
     what = f"{named(names)}, which another checkout has removed from {goal.path}"
-    return _of_older_version(names, what, f"remove your copy in {goal.origin}")
+    return _of_older_version(names, what, f"if that was meant, move your copy out of {goal.origin}")
 
 
 def _of_older_version(names: Collection[str], what: str, fix: str) -> Undoing:
@@ -63,7 +68,7 @@ def _of_older_version(names: Collection[str], what: str, fix: str) -> Undoing:
 
 
 def of_update(goal: Goal, names: Collection[str]) -> Undoing:
-    """For a whole folder, all of whose differences are ``names``."""
+    """Return the undoing of a whole folder's update, with all of its differences."""
     what = (
         f"another checkout's update of {goal.path}, because {goal.origin} has not changed since "
         "you last applied it"
@@ -73,7 +78,7 @@ def of_update(goal: Goal, names: Collection[str]) -> Undoing:
 
 
 def of_upload(goal: Goal, names: Collection[str]) -> Undoing:
-    """For a whole folder, which may hold a build or films."""
+    """Return the deletion of others' files in a whole folder, which may be a build or films."""
     warning = Warn.OTHERS_FILES_DELETED
     others = f"{goal.path}, which only another checkout has applied"
     return Undoing(
@@ -83,6 +88,7 @@ def of_upload(goal: Goal, names: Collection[str]) -> Undoing:
         f"delete leaves {named(names)} in {others}",
         f"if {goal.origin} is the output of a build, add ignore_warnings: [{warning}] to the task. "
         "If it holds films or the like, copy the missing files into it; to remove them",
+        Warn.IGNORED_FILES_KEPT,
     )
 
 

@@ -79,8 +79,7 @@ class _Run:
 
     @property
     def has_no_unfinished_task(self) -> bool:
-        results = self.results
-        return bool(results.loose_errors.lines()) and set(results.statuses.values()) <= {"ok"}
+        return self.results.has_only_loose_errors
 
     @property
     def only_failed_health_checks(self) -> bool:

@@ -55,6 +55,11 @@ class Results:
     def is_command(self) -> bool:
         return self._outcomes.is_command
 
+    @property
+    def has_only_loose_errors(self) -> bool:
+        """Whether a warning that is set to ``error`` has failed the run, but no machine."""
+        return bool(self.loose_errors.lines()) and set(self.statuses.values()) <= {"ok"}
+
     def shortfalls(self) -> list[Shortfall]:
         return self._outcomes.shortfalls()
 

@@ -196,6 +196,8 @@ def totals_text(results: Results, end: RunFinished) -> str:
         return f"Halted. {text}"
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
         return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}. {text}"
+    if results.has_only_loose_errors:
+        return f"Failed on a warning that is set to error. {text}"
     return _rollout_ending(results) + text
 
 

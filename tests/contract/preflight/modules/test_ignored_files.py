@@ -74,9 +74,11 @@ def sync(bench, player):
 
 
 def forbid(bench, *warnings):
-    gate = WarningGate()
+    """Make the warnings errors, and return the list that collects the task's events."""
+    gate, events = WarningGate(), []
     gate.policy = WarningPolicy(dict.fromkeys(warnings, "error"))
-    bench.change_context(warning_gate=gate)
+    bench.change_context(warning_gate=gate, emit=events.append)
+    return events
 
 
 @pytest.mark.parametrize(("seed", "is_strict"), [(0, False), (1, False), (0, True), (2, True)])
@@ -110,8 +112,8 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         old = {film for film in own if own[film] != playing.get(film) and (film, own[film]) in seen}
         older, kept = old - known, playing.keys() - own.keys() - known
         loses_all = not own and bool(playing.keys() - kept)
+        events = forbid(bench, *(["older_version"] if is_strict else []))
         if is_strict:
-            forbid(bench, "older_version")
             kept_too = older & playing.keys()
             own = {film: own[film] for film in own.keys() - older}
         else:
@@ -134,7 +136,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert is_check or left == playing.keys() | pages
         assert ("delete leaves" in str(bench.lines)) == bool(kept)
         assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
-        assert ("does not bring back" in str(bench.lines)) == bool(older and is_strict)
+        assert ("does not bring back" in str(events)) == bool(older and is_strict)
         assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
 
 
@@ -196,9 +198,9 @@ async def test_only_a_removed_film_is_to_be_removed_from_the_source(sync, bench,
     replaced, removed = (str(line) for line in bench.lines if "brings back" in str(line))
     assert "a.mp4 that another checkout has replaced" in replaced
     assert "preflight fetch" in replaced
-    assert "remove" not in replaced.replace(str(tmp_path), "")
+    assert "move" not in replaced.replace(str(tmp_path), "")
     assert "b.mp4, which another checkout has removed" in removed
-    assert "remove your copy" in removed
+    assert "move your copy out" in removed
 
 
 async def test_note_is_bounded(bench):
@@ -279,7 +281,7 @@ async def test_strict_team_with_a_wholly_ignored_folder_loses_no_film(
 @pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
 async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, player, ignored):
     anna, bob = (clone(tmp_path / name, f"{name}.js", ignore=b"films/") for name in ("anna", "bob"))
-    forbid(bench, "older_version", "others_files_deleted")
+    events = forbid(bench, "older_version", "others_files_deleted")
     bench.change_context(ignored_warnings=ignored)
     await sync(write_tree(anna, {"films/index.html": b"anna.js"}))
     await sync(write_tree(bob, {"films/index.html": b"bob.js"}))
@@ -288,7 +290,7 @@ async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, pla
     for _ in range(2):
         await sync(anna)
         assert read_tree(player) == newer
-    assert "sync keeps another checkout's update" in str(bench.lines)
+    assert "sync keeps another checkout's update" in str(events)
     await sync(write_tree(anna, {"films/index.html": b"built again"}))
     assert (player / "index.html").read_bytes() == b"built again"
 
@@ -351,7 +353,7 @@ async def test_build_that_was_not_rebuilt_is_older(sync, bench, tmp_path, player
 
     assert not await is_warned(build(anna, b"1"))
     assert not await is_warned(build(bob, b"2"))
-    assert await is_warned(anna, dry_run=True)
+    assert await is_warned(write_tree(anna, {"films/.DS_Store": b""}), dry_run=True)
     assert not await is_warned(anna, dry_run=True, delete=False)
     assert not await is_warned(build(anna, b"2"))
     for checkout in anna, bob:
@@ -468,12 +470,14 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     assert "Nothing to do" in anna.run("apply", "site.yml", "--waves", "1,rest")
     bob.write("films/list", "a.mp4")
     for flags in (), ("--waves", "1,rest"):
-        assert "ignored_files_kept" in bob.run("apply", "site.yml", *flags)
+        report = bob.run("apply", "site.yml", *flags, code=1)
+        assert "older_version" in report
+        assert "Failed on a warning that is set to error. 1 " in report
         assert read_tree(player) == {"a.mp4": b"by stick", "list": b"a.mp4"}
     bob.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
     bob.run("apply", "--reviewed", "review.json")
     assert (player / "a.mp4").read_bytes() == b"a.mp4"
-    assert "does not bring back" in anna.run("check", "site.yml")
+    assert "does not bring back" in anna.run("check", "site.yml", code=1)
 
 
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
