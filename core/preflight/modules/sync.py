@@ -194,12 +194,15 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             goal = goal._replace(kept=await ignored.find_kept(ctx))
             if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
                 goal = goal._replace(has_excluded_placeholder=True)
+        is_apply = ctx.is_first_check or not ctx.dry_run
+        if params.src:
+            identify = partial(ctx.transfers.memory.checkout_of, source.root, create=is_apply)
+            goal = goal._replace(checkout=await run_in_thread(identify))
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))
             goal = goal._replace(postponed=postponed)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         found = await inspect_folder(goal, dest, permissions, ctx)
-        is_apply = ctx.is_first_check or not ctx.dry_run
         if ignored and is_apply and not found.plan.changes_content:  # no change may follow
             await ignored.record(found, ctx)
         return SyncState(source, found, ignored)

@@ -80,6 +80,12 @@ class SyncMemory:
             return path.read_text("ascii")
         return ""
 
+    def checkout_of(self, source: str, *, create: bool) -> str:
+        """Return the ID of the checkout that a folder comes from, or nothing outside Git."""
+        if origin := bundled_origin(source):
+            return origin.checkout
+        return self.checkout_id(create=create) if self.is_in_git(source) else ""
+
     def first_run_at(self) -> float:
         """Return the Unix time since which this checkout has been in use, at least."""
         if self._folder:

@@ -277,7 +277,7 @@ async def compare(
     links = [name for name, item in items.items() if item.entry.kind == "link"]
     await fill_links(dest, dict.fromkeys([*links, *owned]), ctx)
 
-    plan, build = SyncPlan(goal.path, dest, permissions), None
+    plan, build = SyncPlan(goal.path, dest, permissions, goal.checkout), None
     if installed:
         unedited = await installed.unedited_in(dest, ctx)
         build = BuildState(installed, Manifest.of(goal, all_items), unedited)

@@ -31,7 +31,8 @@ from preflight.modules.folders.comparison import (
 from preflight.modules.transfers.links import create_links
 from preflight.modules.transfers.plan import SyncPlan
 from preflight.modules.transfers.reconnecting import reconnecting
-from preflight.modules.transfers.staging import folders_of, with_sent
+from preflight.modules.transfers.staged_names import is_trace, new_trace
+from preflight.modules.transfers.staging import folders_of, for_later, with_sent
 from preflight.modules.transfers.tree import STAGING_NAME, Tree
 
 Stage = Callable[[Comparison], Awaitable[Tree]]
@@ -112,18 +113,27 @@ async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Savi
 
 
 async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
-    plan = found.plan
-    postponed = staged.entries.keys() & found.goal.postponed
-    plan.steps.keep_staging = bool(plan.links or postponed)
-    moves = {name: staged.place_of(part) for name, part in plan.steps.moves.items()}
-    await folders_of(ctx).commit(found.dest, replace(plan.steps, moves=moves))
+    """Change the folder, and remove what no later update needs from the staging folder."""
+    plan, folders = found.plan, folders_of(ctx)
+    # New files come first, so that a page never names a script that is not there yet.
+    in_order = sorted(plan.steps.moves, key=lambda name: name in found.dest.entries)
+    moves = {name: staged.place_of(plan.steps.moves[name]) for name in in_order}
+    staying = for_later(staged, plan.staged_names, found.goal.postponed, moves.values())
+    traces = set(filter(is_trace, staged.entries))
+    steps = replace(plan.steps, moves=moves, keep_staging=bool(plan.links or staying or traces))
+    if plan.staged_names.of_others(staying):
+        if plan.changes_content:
+            steps.directories = [f"{STAGING_NAME}/{new_trace()}", *steps.directories]
+        else:
+            staying |= traces
+    await folders.commit(found.dest, steps)
     if plan.links:
         await create_links(found.dest.root, plan.links, found.permissions, ctx)
-    if postponed:
-        if rest := staged.entries.keys() - postponed - set(moves.values()):
-            await folders_of(ctx).discard(staged.root, sorted(rest))
-    elif plan.links:
-        await folders_of(ctx).discard(found.dest.root, [STAGING_NAME])
+    rest = staged.entries.keys() - staying - set(moves.values())
+    if rest and (staying or traces):
+        await folders.discard(staged.root, sorted(rest))
+    if steps.keep_staging and not staying:
+        await folders.discard(found.dest.root, [STAGING_NAME])
 
 
 def _carry_over_digests(before: Comparison, staged: Tree, dest: Tree) -> None:

@@ -39,6 +39,7 @@ class Goal(NamedTuple):
     kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
+    checkout: str = ""  # the ID of the one that the source comes from, if it comes from Git
 
     def select(self, dest: Tree) -> Items:
         """A build brings the folder of a Git placeholder, but not the file: a mirror deletes it."""

@@ -17,6 +17,7 @@ from preflight.modules.support.base import changed
 from preflight.modules.transfers.delta.bases import SMALL_BYTES, OldFiles
 from preflight.modules.transfers.excludes import SQLITE_JOURNALS, Excludes
 from preflight.modules.transfers.folders import Access, Commit
+from preflight.modules.transfers.staged_names import StagedNames, is_trace
 from preflight.modules.transfers.staging import disk_bytes, staged_name
 from preflight.modules.transfers.tree import (
     LEFTOVER_NAMES,
@@ -38,11 +39,12 @@ class SyncPlan:
     """The ``files`` to stage and the ``steps`` that then make ``dest`` match the source.
 
     ``links`` are created after the steps. ``path`` is the destination as the task names it.
-    ``permissions`` has numeric IDs.
+    ``permissions`` has numeric IDs. ``checkout`` is the ID of the source's, if it has one.
     """
 
-    def __init__(self, path: str, dest: Tree, permissions: Permissions) -> None:
+    def __init__(self, path: str, dest: Tree, permissions: Permissions, checkout: str) -> None:
         self.files: dict[Part, str] = {}
+        self.staged_names = StagedNames(checkout, dest)
         self.steps = Commit()
         self.links: dict[str, str] = {}
         self.stamps: dict[str, str] = {}  # see CheckResult
@@ -134,17 +136,16 @@ class SyncPlan:
         A duplicate needs a name of its own, which is also what releases before 0.6.0 staged.
         """
         own = staged_name(name, sha256)
-        if sha256 in self._contents or f"{STAGING_NAME}/{own}" in self._dest.entries:
-            return own
+        if sha256 in self._contents or self.staged_names.has_begun(own):
+            return self.staged_names.choose(own)
         self._contents.add(sha256)
-        return staged_name("", sha256)
+        return self.staged_names.choose(staged_name("", sha256))
 
     def _has_stale_staging(self, postponed: Collection[str]) -> bool:
-        entries = self._dest.entries
-        if STAGING_NAME not in entries:
+        if STAGING_NAME not in self._dest.entries:
             return False
-        staged = {posixpath.basename(name) for name in entries if parent_of(name) == STAGING_NAME}
-        return not staged or not staged.issubset(postponed)
+        staged = {name for name in self.staged_names.listed if not is_trace(name)}
+        return not staged or not (staged - self.staged_names.of_others(staged)).issubset(postponed)
 
     def _add_link(self, name: str, link: str) -> None:
         old, before = self._dest.entries.get(name), None
@@ -236,8 +237,8 @@ class SyncPlan:
     @property
     def needed_bytes(self) -> int:
         """The free space that the transfer still needs."""
-        entries = self._dest.entries.items()
-        staged = [entry for name, entry in entries if parent_of(name) == STAGING_NAME]
+        names = (name for name in self.staged_names.listed if not is_trace(name))
+        staged = [self._dest.entries[f"{STAGING_NAME}/{name}"] for name in names]
         if any(entry.kind == "directory" for entry in staged):
             return 0  # unknown until that leftover is removed, after which the transfer checks
         needed = disk_bytes(part.size for part in self.files)
@@ -259,7 +260,8 @@ class SyncPlan:
 
     @property
     def old_files(self) -> OldFiles:
-        return OldFiles(self._dest, self.steps.moves, self._dest.entries.keys() - self._desired)
+        unwanted = self._dest.entries.keys() - self._desired
+        return OldFiles(self._dest, self.steps.moves, unwanted, staged_names=self.staged_names)
 
     @property
     def names_with_digests(self) -> list[str]:

@@ -386,7 +386,7 @@ class PosixFolders:
             tree.naming = "fat"
         elif self._ctx.target.info.family == "darwin":
             tree.naming = "caseless"
-        now = int(values.get("now", "0"))
+        now = tree.listed_at = int(values.get("now", "0"))
         for record in records:
             if record.startswith("unreadable "):
                 tree.unreadable.add(record.removeprefix("unreadable ./"))
@@ -526,13 +526,17 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
 
 
 def _moved_together(dest: Tree, steps: Commit) -> list[list[str]]:
-    """Return the names for each ``mv``. One can rename a whole group; see ``small_files.py``."""
-    together: defaultdict[str, list[str]] = defaultdict(list)
+    """Return the names for each ``mv``. One can rename a whole group; see ``small_files.py``.
+
+    A group's new files go separately from its replacements, which have to wait for all new files.
+    """
+    together: defaultdict[tuple[str, bool], list[str]] = defaultdict(list)
     for name, part in steps.moves.items():
         group, _, staged_name = part.rpartition("/")
         is_rename = _device(parent_of(name), dest) == dest.device
         can_join = group and is_rename and staged_name == posixpath.basename(name)
-        together[f"{group}/{parent_of(name)}/" if can_join else name].append(name)
+        key = f"{group}/{parent_of(name)}/" if can_join else name
+        together[key, name in dest.entries].append(name)
     return list(together.values())
 
 

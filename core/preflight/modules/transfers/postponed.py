@@ -10,6 +10,7 @@ import os
 from collections.abc import Iterator
 from contextlib import suppress
 
+from preflight.modules.transfers.staged_names import untagged
 from preflight.modules.transfers.staging import staged_name
 from preflight.modules.transfers.tree import STAGING_NAME, Tree, parent_of
 from preflight.sources.digests import DIGESTS, IGNORED_FOLDERS
@@ -20,11 +21,12 @@ _MAX_HASHED_BYTES = 1024**3
 
 def find_postponed(source: Tree, dest: Tree) -> frozenset[str]:
     """Return the names in the staging folder that belong to excluded files. Blocks."""
-    orphans = {
+    staged = {
         name.removeprefix(f"{STAGING_NAME}/")
         for name, entry in dest.entries.items()
         if parent_of(name) == STAGING_NAME and entry.kind == "file" and entry.size >= _MIN_BYTES
     }
+    orphans = set(map(untagged, staged))
     orphans -= {staged_name("", entry.sha256) for entry in source.entries.values()}
     if not orphans:
         return frozenset()
@@ -38,7 +40,7 @@ def find_postponed(source: Tree, dest: Tree) -> frozenset[str]:
         found.add(staged_name("", sha256))
         if orphans <= found:
             break
-    return frozenset(orphans & found)
+    return frozenset(name for name in staged if untagged(name) in orphans & found)
 
 
 def _large_excluded(source: Tree) -> Iterator[tuple[str, os.stat_result]]:

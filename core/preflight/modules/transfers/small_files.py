@@ -16,6 +16,7 @@ from contextlib import suppress
 from preflight.interfaces.transfers import Part
 from preflight.modules.transfers.delta.bases import SMALL_BYTES, OldFiles, extension
 from preflight.modules.transfers.delta.compression import is_compressible
+from preflight.modules.transfers.staged_names import untagged
 from preflight.modules.transfers.tree import STAGING_NAME, parent_of
 from preflight.system.threads import run_in_thread
 
@@ -38,7 +39,8 @@ def places_in_groups(files: Iterable[Part], old: OldFiles) -> dict[str, str]:
     for members in folders.values():
         for start in range(0, len(members) - 1, _GROUP_FILES):  # one file needs no group
             group = members[start : start + _GROUP_FILES]
-            group_name = hashlib.sha256(ascii(group).encode()).hexdigest()[:12]
+            content = ascii([(untagged(staged), name) for staged, name in group])
+            group_name = old.staged_names.choose(hashlib.sha256(content.encode()).hexdigest()[:12])
             places |= {staged: f"{group_name}/{name}" for staged, name in group}
     return places
 

@@ -3,6 +3,7 @@
 A staged file is named after its content, so its length is all that an upload needs to resume.
 Nothing leaves the folder before its checksum is verified. That includes the
 files that ``delta/`` builds from what the target already has, and ``small_files.py``.
+``staged_names.py`` explains how several checkouts share the folder.
 """
 
 from __future__ import annotations
@@ -30,7 +31,6 @@ from preflight.interfaces.transfers import (
 from preflight.modules.paths.inspection import PathState
 from preflight.modules.support.by_runtime import ByRuntime, is_windows
 from preflight.modules.transfers.delta.bases import SMALL_BYTES, OldFiles
-from preflight.modules.transfers.delta.patcher import PAYLOAD_PREFIX
 from preflight.modules.transfers.digests import remember_digest
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.folders import Folders
@@ -39,6 +39,7 @@ from preflight.modules.transfers.lost_scripts import LostScripts
 from preflight.modules.transfers.posix import PosixFolders
 from preflight.modules.transfers.reconnecting import reconnecting
 from preflight.modules.transfers.small_files import in_stream_order, parts_to_gzip, places_in_groups
+from preflight.modules.transfers.staged_names import StagedNames, is_trace, top_of
 from preflight.modules.transfers.tree import STAGING_NAME, Entry, Tree, parent_of
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.listing import first_few
@@ -82,6 +83,15 @@ def staging_beside(path: str, ctx: TaskContext) -> str:
 def staging_name(name: str) -> str:
     """Return the name of the staging folder for the single file ``name``."""
     return f"{STAGING_NAME}-{staged_name(name, '')[:8]}"
+
+
+def for_later(
+    staged: Tree, names: StagedNames, postponed: frozenset[str], used: Iterable[str]
+) -> set[str]:
+    """Return the entries of a staging folder that wait for a later update, ours or another's."""
+    waiting = names.awaited(staged) | (staged.entries.keys() & postponed)
+    taken = set(map(top_of, used))
+    return {name for name in waiting if top_of(name) not in taken}
 
 
 def disk_bytes(sizes: Iterable[int]) -> int:
@@ -184,7 +194,8 @@ class Staging:
     """The staging ``folder`` for ``dest``. ``files`` maps whole files to their SHA-256.
 
     Their sources are on the controller, or with ``remote`` on the target. With ``old``, only what
-    the destination lacks is sent. The ``postponed`` files stay, unless their space is needed.
+    the destination lacks is sent. The ``postponed`` files and the uploads of other checkouts stay,
+    unless their space is needed.
     """
 
     def __init__(
@@ -199,6 +210,8 @@ class Staging:
         postponed: frozenset[str] = frozenset(),
     ) -> None:
         self._postponed = postponed
+        self._names = old.staged_names if old else None
+        self._has_begun = False
         self._dest = dest
         self._folder = folder
         self._places = places_in_groups(files, old) if old and not remote else {}
@@ -228,20 +241,44 @@ class Staging:
             while True:
                 try:
                     if staged := await self._attempt(meter):
-                        staged.sent_bytes = meter.uploaded_bytes if self._sender else None
-                        staged.places = self._places
-                        return staged
+                        break
                 except PreflightError as exc:
                     if exc.reason not in CONNECTION_LOST:
-                        await self._relieve_full_disk()
+                        await self._look_into_failure()
                         raise
                     meter.is_preparing = False
                     await self._back_off(exc)
+        self._expect_undisturbed(staged)
+        staged.sent_bytes = meter.uploaded_bytes if self._sender else None
+        staged.places = self._places
+        return staged
 
-    async def _relieve_full_disk(self) -> None:
+    async def _look_into_failure(self) -> None:
+        """Relieve a full disk, and raise a clearer error if another run is the cause."""
+        try:
+            staged = await self._folders.scan(self._folder)
+        except PreflightError:
+            return
+        await self._relieve_full_disk(staged)
+        if self._has_begun:
+            self._expect_undisturbed(staged)
+
+    def _expect_undisturbed(self, staged: Tree) -> None:
+        if not staged.exists:
+            raise ModuleError(
+                f"{self._folder} was removed during the upload, probably by another run that has "
+                f"updated {self._dest}: apply again"
+            )
+        if self._names and self._names.has_new_trace(staged):
+            raise ModuleError(
+                f"another run has updated {self._dest} during the upload, so this task has "
+                "replaced nothing: get that run's changes, as with git pull, and apply again; "
+                "what has arrived is not sent twice"
+            )
+
+    async def _relieve_full_disk(self, staged: Tree) -> None:
         """Give up the staged data rather than leave the target with a full disk."""
         with suppress(PreflightError):
-            staged = await self._folders.scan(self._folder)
             if staged.entries and staged.free_bytes is not None and staged.free_bytes < _FULL_BYTES:
                 await self._folders.discard(staged.root, list(staged.entries))
                 parent, name = split_path(staged.root, self._ctx)
@@ -261,17 +298,20 @@ class Staging:
     async def _attempt(self, meter: Meter) -> Tree | None:
         """Send the missing data. Return ``None`` if damaged files must be sent again."""
         folders = self._folders
+        self._has_begun = False
         before = await self.open()
         lengths = {name: entry.size for name, entry in before.entries.items()}
         missing = _unsent(self._files, lengths)
         sizes = [part.size - part.offset for part in missing]
         meter.resume(lengths)
         meter.expect(sum(sizes))
-        payload_bytes = sum(lengths[name] for name in lengths if name.startswith(PAYLOAD_PREFIX))
+        payloads = self._sender.own_payloads(lengths) if self._sender else []
+        payload_bytes = sum(lengths[name] for name in payloads)
         staged_bytes = self._total_bytes - sum(sizes) + payload_bytes
         if staged_bytes > self._peak_done_bytes:
             self._peak_done_bytes, self._failing_since = staged_bytes, None
         await self._expect_space(before, disk_bytes(sizes) - payload_bytes)
+        self._has_begun = True
         if self._remote:
             await self._copy(before.root, missing, meter)
         else:
@@ -326,18 +366,12 @@ class Staging:
         if begun:
             staged = await self._folders.scan(staged.root)
         sizes = {part.name: part.size for part in self._files}
-        if staged.free_bytes is None or disk_bytes(sizes.values()) <= staged.free_bytes:
-            kept = staged.entries.keys() & self._postponed
-            sizes |= {name: staged.entries[name].size for name in kept}
+        kept = self._kept(staged)
         stale = [
             name
             for name, entry in staged.entries.items()
-            if (entry.kind != "file" and name not in begun)
-            or (
-                entry.kind == "file"
-                and entry.size > sizes.get(name, -1)
-                and not self._may_resume(name)
-            )
+            if name not in kept
+            if (entry.size > sizes.get(name, -1) if entry.kind == "file" else name not in begun)
         ]
         if not stale:
             return staged
@@ -349,8 +383,18 @@ class Staging:
             )
         return await self._folders.scan(staged.root)
 
-    def _may_resume(self, name: str) -> bool:
-        return self._sender is not None and name.startswith(PAYLOAD_PREFIX)
+    def _kept(self, staged: Tree) -> set[str]:
+        """Return the entries that stay although they are none of our files."""
+        entries = staged.entries
+        kept = set(filter(is_trace, entries))
+        if self._sender:
+            kept.update(self._sender.own_payloads(entries))
+        lengths = {name: entry.size for name, entry in entries.items()}
+        needed = disk_bytes(part.size - part.offset for part in _unsent(self._files, lengths))
+        if staged.free_bytes is None or needed <= staged.free_bytes:
+            names = self._names or StagedNames()
+            kept |= for_later(staged, names, self._postponed, (p.name for p in self._files))
+        return kept
 
     async def _send(
         self, folder: str, lengths: dict[str, int], meter: Meter, *, has_gzip: bool

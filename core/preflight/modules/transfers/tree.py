@@ -23,6 +23,8 @@ LEFTOVER_NAMES = (TEMPORARY_NAME, f"{TEMPORARY_NAME}1.tmp", f"{TEMPORARY_NAME}2.
 MAX_DEPTH = 200
 """The most parts that a name in a source or an archive may have."""
 
+_WINDOWS_TICKS_PER_S = 10_000_000
+
 Kind = Literal["file", "directory", "link", "special file"]
 
 
@@ -59,6 +61,7 @@ class Tree(msgspec.Struct, kw_only=True):
     exists: bool = True
     entries: dict[str, Entry] = {}
     free_bytes: int | None = None
+    listed_at: int = 0  # by the target's clock, in the unit of its files' times
     device: str = ""
     naming: Literal["posix", "caseless", "fat", "windows"] = "posix"
     protected: bool = False  # a system or home folder, in which nothing is ever deleted
@@ -75,6 +78,11 @@ class Tree(msgspec.Struct, kw_only=True):
     def place_of(self, staged_name: str) -> str:
         """Return where a staging folder has the file for which a plan has this name."""
         return self.places.get(staged_name, staged_name)
+
+    def idle_s(self, name: str) -> float:
+        """Return for how long an entry of a target had not been written to when it was listed."""
+        idle = self.listed_at - float(self.entries[name].identity.split()[-1])
+        return idle / _WINDOWS_TICKS_PER_S if self.naming == "windows" else idle
 
     @property
     def has_links(self) -> bool:

@@ -27,6 +27,7 @@ class _Listing(msgspec.Struct):
     free_bytes: int | None
     protected: bool
     unreadable: set[str]
+    now: int = 0
     gzipped: bytes = b""  # in place of many entries
 
 
@@ -82,6 +83,7 @@ class WindowsFolders:
             exists=listing.exists,
             entries=entries,
             free_bytes=listing.free_bytes,
+            listed_at=listing.now,
             naming="windows",
             has_gzip=True,
             protected=listing.protected,

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from preflight.interfaces.transfers import LARGE_BYTES, Part
+from preflight.modules.transfers.staged_names import StagedNames
 from preflight.modules.transfers.tree import STAGING_NAME, Tree
 
 SMALL_BYTES = 64_000
@@ -33,6 +34,7 @@ class OldFiles(NamedTuple):
     moves: Mapping[str, str]
     unwanted: Collection[str] = ()  # the names that the source lacks
     may_have_relatives: bool = False  # a single file has a new name, and ``dest`` is not listed yet
+    staged_names: StagedNames = StagedNames()
 
 
 class NewFile(NamedTuple):

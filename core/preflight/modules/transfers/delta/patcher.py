@@ -7,8 +7,10 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
+from preflight.modules.transfers.staged_names import untagged
+
 PAYLOAD_PREFIX = "patch-"
-"""Starts the names of payloads in a staging folder."""
+"""Starts the names of payloads in a staging folder, after the tag of their checkout."""
 
 STORE_BYTES = 64 * 1024 * 1024
 """The most that an account's chunk lists take on a target."""
@@ -21,6 +23,10 @@ HEAD_BYTES = 32
 
 DIGEST_CHARS = 12
 """How much it reports of each block's SHA-256. That of the whole file exposes a collision."""
+
+
+def is_payload(staged_name: str) -> bool:
+    return untagged(staged_name).startswith(PAYLOAD_PREFIX)
 
 
 class Blocks(msgspec.Struct):

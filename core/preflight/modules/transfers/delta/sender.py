@@ -28,7 +28,7 @@ from preflight.modules.transfers.delta.cache import Cache
 from preflight.modules.transfers.delta.chunks import Range
 from preflight.modules.transfers.delta.compression import compressed_ratio, compressible_files
 from preflight.modules.transfers.delta.lists import Lists
-from preflight.modules.transfers.delta.patcher import PAYLOAD_PREFIX, Patcher
+from preflight.modules.transfers.delta.patcher import Patcher, is_payload
 from preflight.modules.transfers.delta.patches import Patch, Recipe, divide
 from preflight.modules.transfers.delta.posix import PosixPatcher
 from preflight.modules.transfers.digests import known_digests
@@ -97,11 +97,15 @@ class Sender:
                 with self._optional("compress files"):  # an old file may be locked or gone
                     recipes = await self._recipes(rest, uses_old=False)
                     await self._send(divide(recipes, lengths), root, lengths)
-        if any(name.startswith(PAYLOAD_PREFIX) for name in lengths):
+        if self.own_payloads(lengths):
             present = (await self._folders.scan(root)).entries
-            leftovers = [name for name in present if name.startswith(PAYLOAD_PREFIX)]
-            if leftovers:
+            if leftovers := self.own_payloads(present):
                 await self._folders.discard(root, leftovers)
+
+    def own_payloads(self, staged: Iterable[str]) -> list[str]:
+        """Return the payloads among the staged names, except for those of other checkouts."""
+        payloads = set(filter(is_payload, staged))
+        return sorted(payloads - self._old.staged_names.of_others(payloads))
 
     async def estimate(self, lengths: Mapping[str, int]) -> Savings | None:
         """Return what :meth:`build` would save on a slow line. Writes nothing on the target."""
@@ -317,6 +321,7 @@ class Sender:
         self._has_built = True
         name, rate = "", 0.0
         if payload:
+            payload = payload._replace(name=self._old.staged_names.choose(payload.name))
             current_meter().total_bytes += payload.size - patch.new_bytes
             name, rate = payload.name, await self._upload(payload, root, lengths)
         await self._patcher.patch(root, name, patch.steps)

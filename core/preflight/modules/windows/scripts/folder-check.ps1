@@ -97,4 +97,4 @@ if ($entries.Count -gt 20) {
     $gzipped = [Convert]::ToBase64String($buffer.ToArray())
     $entries.Clear()
 }
-Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); gzipped = $gzipped; free_bytes = $free; protected = $protected; unreadable = $unreadable.ToArray() }
+Send-PreflightResult @{ root = $root; exists = $exists; entries = $entries.ToArray(); gzipped = $gzipped; free_bytes = $free; now = [DateTime]::UtcNow.Ticks; protected = $protected; unreadable = $unreadable.ToArray() }
