@@ -85,6 +85,7 @@ from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
     guarded_ansible_vars,
     hidden_vars,
+    items_in_conditional_names,
     misspelt_vars,
     misused_versions,
     overridden_import_vars,
@@ -255,6 +256,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += changed_variables(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
         warnings += undefined_in_conditions(self.playbook, self.plans)
+        warnings += items_in_conditional_names(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
         warnings += silent_mistakes(self.playbook, self.plans, self.templates)
         warnings += shadowed_vars(self.playbook, self.plans, self.templates)

@@ -29,7 +29,7 @@ from preflight.validation.tasks import (
     unsupported_tasks,
 )
 from preflight.validation.template_files import selected_files, template_problems
-from preflight.validation.variables import undefined_vars
+from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
 
 _TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
@@ -40,6 +40,7 @@ def blocking_errors(prepared: Prepared) -> list[Problem]:
     _ask_about_become(prepared)
     files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(prepared.playbook, prepared.plans, on_all=True, files=files)
+    undefined += items_in_names(prepared.playbook, prepared.plans)
     params = param_errors(prepared, conditional_sources=True)
     return [*undefined, *template_problems(files), *params]
 
@@ -73,6 +74,7 @@ def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
     files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(prepared.playbook, prepared.plans, files=files)
+    undefined += items_in_names(prepared.playbook, prepared.plans)
     secrets, _ = validate_secrets(prepared.plans, prepared.vault, prepared.playbook)
     # Without an inventory, the platforms that the playbook is meant for are unknown.
     plans = prepared.plans if prepared.project.has_inventory else []

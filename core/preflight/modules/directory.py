@@ -283,5 +283,6 @@ BUILTIN = Builtin(
         "state": "use 'ensure', which is present by default",
         "state=present state=directory": "remove it: the directory is created by default",
         "state=absent": "write `ensure: absent`",
+        "recurse": "remove it; for the folder's contents, run chown -R or chmod -R with 'shell'",
     },
 )

@@ -714,6 +714,11 @@ BUILTIN = Builtin(
             "use the module 'symlink', where 'path' is the link and 'to' is Ansible's 'src'"
         ),
         "state=absent": "write `ensure: absent`; for a folder, use the module 'directory'",
+        "path": "write 'dest' for a file; for a folder, use the module 'directory'",
+        "recurse": OtherModule(
+            "use the module 'directory', as in {path: /srv/films}; for the folder's contents, run "
+            "chown -R or chmod -R with 'shell'"
+        ),
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
         "force": "write 'create_only: true' for force: false",
     },

@@ -167,7 +167,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     tabs."""
     after: _Pattern | None = None
     """Inserts a new line or block after the last line that matches this pattern. Unlike in Ansible,
-    the task fails if no line matches. Wildcards work as in `like`."""
+    the task fails if no line matches. The pattern must match the whole line, as in `Defaults*`.
+    Wildcards work as in `like`."""
     before: _Pattern | None = None
     """Use this instead of `after` to insert before the match."""
     regex: Annotated[str, Meta(min_length=1)] | None = None
@@ -464,6 +465,10 @@ def _intent(args: Args) -> str:
     return f"set `{line}` in {path}"
 
 
+_ANCHOR_RULE = (
+    "the pattern must match the whole line, with * instead of a regular expression; as in "
+    "Ansible, the last matching line is used"
+)
 BUILTIN = Builtin(
     FileLineParams,
     ByRuntime(FileLineModule(), "file_line"),
@@ -485,8 +490,8 @@ BUILTIN = Builtin(
         ),
     },
     param_hints={
-        "insertafter": "write `after: '[all]'`, with * instead of a regular expression",
-        "insertbefore": "write `before: exit 0`, with * instead of a regular expression",
+        "insertafter": f"write `after: 'Defaults*'` for ^Defaults: {_ANCHOR_RULE}",
+        "insertbefore": f"write `before: 'exit*'` for ^exit: {_ANCHOR_RULE}",
         "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
         "firstmatch": "write 'match: first'",

@@ -344,6 +344,12 @@ class UserModule(StateModule[UserParams, Account]):
 
 def bind_user(args: Args) -> UserParams:
     """Validate the params that POSIX and Windows have in common."""
+    if isinstance(args.get("groups"), str):  # from a template: a literal text is refused earlier
+        fix = "for a variable with commas, write \"{{ NAME.split(',') | map('trim') }}\""
+        if "only_groups" not in args:
+            fix += "; to remove the account from its other groups, as Ansible does without append, "
+            fix += "add 'only_groups: true'"
+        raise invalid(f"groups must be a list, got a text: {fix}")
     params = bind(args, UserParams)
     kind, secret = params.secret
     if any(char in secret for char in "\n\r\0"):
@@ -596,7 +602,7 @@ BUILTIN = Builtin(
         "move_home": "remove it: the contents move when 'home' changes",
         "password_never_expires": "remove it, or write `password_expires: true` for false",
         "password_expire_max password_expire_min password_expire_warn": "run chage with 'shell'",
-        "append": "groups are always added; for append: false, write 'only_groups: true'",
+        "append": "remove it for true; for false, Ansible's default, write 'only_groups: true'",
         "groups_action": "remove it for add; for replace, the default, write `only_groups: true`; "
         "for remove, write that too, and list the groups to keep",
         "user_cannot_change_password": "run net.exe user NAME /passwordchg:no with 'shell'",

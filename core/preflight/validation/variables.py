@@ -10,6 +10,8 @@ from itertools import combinations
 from pathlib import Path
 from typing import cast
 
+from msgspec.structs import replace
+
 from preflight.advice import Advice
 from preflight.errors import Problem
 from preflight.plan.offline import OfflineRenderer
@@ -27,6 +29,7 @@ from preflight.project.playbook.model import (
     actions_of,
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
+from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating import ansible_names
@@ -151,6 +154,48 @@ def undefined_on_some(
     """Warn before an apply about the variables for whose lack some targets will fail."""
     problems = undefined_vars(playbook, plans, files=files, each_use=True)
     return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
+
+
+def items_in_names(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[Problem]:
+    """Report the tasks that fail on every target, because their name reads the loop variable."""
+    found = _items_in_names(playbook, plans)
+    return [task.problem(item_in_name_message(task)) for task, always in found if always]
+
+
+def items_in_conditional_names(
+    playbook: Playbook, plans: Sequence[TargetPlan]
+) -> list[NamedWarning]:
+    """Warn about the other names that read the loop variable: their tasks may never run."""
+    tasks = (task for task, always in _items_in_names(playbook, plans) if not always)
+    return [task.warning(Warn.UNDEFINED_NAME.saying(item_in_name_message(task))) for task in tasks]
+
+
+def _items_in_names(
+    playbook: Playbook, plans: Sequence[TargetPlan]
+) -> Iterator[tuple[TaskSpec, bool]]:
+    """Yield each task whose name reads its loop variable, and whether it fails on all targets."""
+    if playbook.is_partial:
+        return
+    for task in playbook.tasks:
+        paths = _without_inputs(item_paths_in_name(task), task.action)
+        if not paths or any(path[0] in task.reads.values() for path in paths):
+            continue
+        fails: list[bool] = []
+        for plan in plans:
+            defined = _inside(_role_action(task), _defined(plan))
+            if any(_value(defined, path) is _MISSING for path in paths):
+                fails.append(not task.reads and _certainly_starts(task, plan))
+        if fails:
+            yield task, sum(fails) == len(plans)
+
+
+def _certainly_starts(task: TaskSpec, plan: TargetPlan) -> bool:
+    """Return whether a loop starts. Its own ``when`` is evaluated later, for each item."""
+    if task.key in plan.skipped_by_tag or all(task.key != each.key for each in plan.all_tasks):
+        return False
+    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    runs = renderer.runs(replace(task, when=None), renderer.root)
+    return runs.is_known and bool(runs.value)
 
 
 def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
@@ -308,6 +353,7 @@ def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
         required |= _required_by(step.inputs.given)
         in_defaults = _without_inputs(_required_by(step.inputs.defaults), step)
         return _without_inputs(required, outer) | in_defaults
+    required -= item_paths_in_name(step)  # reported with their own message
     required |= _required_by([step.params, step.for_each], step.item_names)
     required |= _required_by(step.become)
     for text in step.result_conditions:

@@ -421,7 +421,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return ": write before: '*' and match: first to add the line at the start"
         if _REGEX_ANCHOR.search(anchor):
             return f": only * is special in {param}, so write the whole line, as in 'exit *'"
-        return ""
+        which = "first" if self.match == "first" else "last"
+        return (
+            f": {param} must match a whole line, with * for any text, as in 'Defaults*'; "
+            f"the {which} matching line is used"
+        )
 
     def _insert(self, lines: list[str], new_lines: list[str]) -> int:
         if self.after:

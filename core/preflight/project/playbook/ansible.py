@@ -6,6 +6,7 @@ must be true in a playbook and in an action.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 
 from preflight.advice import Advice
@@ -28,6 +29,10 @@ _MOVE_VARS = (
     f"move the variables to {_VARS_PLACES}; if the file depends on the machine, see "
     "'preflight help variables per system'"
 )
+_OTHER_GROUPS = (
+    "without append, Ansible removes the account from its other groups; here that needs "
+    "'only_groups: true'"
+)
 # The built-in modules declare the Ansible modules that they replace. These are the others, and
 # the uses that a built-in does not cover.
 MODULE_HINTS = by_name(
@@ -36,9 +41,15 @@ MODULE_HINTS = by_name(
             "unlike Ansible, it leaves out recommended packages: see "
             "'preflight help recommended packages'"
         ),
-        "apt_key": "write `file: {src: player.asc, dest: /etc/apt/keyrings/player.asc}`",
+        "apt_key": (
+            "write `file: {src: player.asc, dest: /etc/apt/trusted.gpg.d/player.asc, "
+            "mode: '0644'}`, with .gpg for a binary key; if the repository's line has "
+            "[signed-by=PATH], make that path the dest"
+        ),
         "apt_repository": (
-            "write `file: {src: player.list, dest: /etc/apt/sources.list.d/player.list}`"
+            "write `file: {src: player.list, dest: /etc/apt/sources.list.d/player.list}`, with "
+            "the deb line in player.list; if its key is not in /etc/apt/trusted.gpg.d, the line "
+            "needs [signed-by=PATH] after deb"
         ),
         "block": f"blocks are not supported: {_MOVE_TASKS}",
         "fetch": "run the command 'preflight fetch'",
@@ -51,7 +62,10 @@ MODULE_HINTS = by_name(
         "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
         "include_vars": _MOVE_VARS,
         "ini_file": "if the section may be missing, add its heading with another such task first",
-        "local_action": "a task always runs on its target: use another playbook",
+        "local_action": (
+            "a task always runs on its target: use another playbook; a wait_for after a restart "
+            "is not needed, since the module 'reboot' waits itself"
+        ),
         "locale_gen": "copy the recipe that 'preflight help locale' shows",
         "meta": (
             "for end_host or end_play, give the remaining tasks a 'when'; flush_handlers is not "
@@ -72,7 +86,12 @@ MODULE_HINTS = by_name(
             "read_only: true, register: ini}`; stdout is the text, and needs no b64decode"
         ),
         "sysctl": "copy the recipe that 'preflight help sysctl' shows",
-        "ufw": "to enable the firewall, write `shell: {cmd: ufw, args: [--force, enable]}`",
+        "ufw": (
+            "that is only for rules: for state: enabled, write "
+            "`shell: {cmd: ufw, args: [--force, enable]}`; the args are [reload] for "
+            "state: reloaded, and [default, deny, incoming] for policy: deny"
+        ),
+        "user": _OTHER_GROUPS,
         "wait_for_connection": f"remove it: 'reboot' waits itself{Advice.WAIT_FOR_TARGETS}",
     }
 )
@@ -120,7 +139,10 @@ KEYWORD_HINTS = by_name(
             "a loop is `for_each: [a, b]`, but it cannot search for a file: choose the file with "
             "'when', or for variables see 'preflight help variables per system'"
         ),
-        "with_items": "write `for_each: [a, b]`; it does not flatten lists, so join them with +",
+        "with_items": (
+            "write `for_each: [a, b]`, or for a list in a variable `for_each: '{{ folders }}'`, "
+            "without a dash or brackets; lists are not flattened, so join several with +"
+        ),
         "with_fileglob": "list the files in `for_each: [a, b]`, or copy their folder with 'sync'",
         "with_dict": (
             "write `for_each: '{{ vars.films | items }}'`; item[0] is the key and item[1] the value"
@@ -163,6 +185,13 @@ def module_hint(key: str, builtins: Builtins) -> str:
             return "; ".join(hints)
     is_module = is_qualified or portable != name or name in _WITHOUT_EQUIVALENT
     return _NO_EQUIVALENT if is_module else ""
+
+
+def params_note(module: str, params: object) -> str:
+    """Return what these params, a map or ``key=value`` text, would do differently here, or ""."""
+    keys = re.findall(r"(\w+)=", params) if isinstance(params, str) else list(as_dict(params))
+    is_decided = any(key in keys for key in ("append", "groups_action", "only_groups"))
+    return _OTHER_GROUPS if module == "user" and "groups" in keys and not is_decided else ""
 
 
 def foreign_keys(

@@ -55,6 +55,6 @@ WINDOWS_HINTS = {
     "win_unzip": r"write `archive: {remote_src: 'C:\Exhibit\player.zip', dest: 'C:\Player'}`",
     "win_user": (
         "write `user: {name: guide, password: '{{ guide_password }}', groups: [Users], "
-        "only_groups: true}`"
+        "only_groups: true}`; without only_groups, the account stays in its other groups"
     ),
 }

@@ -10,7 +10,13 @@ from msgspec import Meta
 
 from preflight.project.nested import as_dict, as_list, texts_with_paths
 from preflight.project.parsing.suggest import nearest, synonym_in
-from preflight.project.playbook.ansible import KEYWORD_HINTS, by_name, keyword_hint, module_hint
+from preflight.project.playbook.ansible import (
+    KEYWORD_HINTS,
+    by_name,
+    keyword_hint,
+    module_hint,
+    params_note,
+)
 from preflight.project.playbook.model import Builtins, ModuleSyntax, OtherModule
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import Violation, violations
@@ -170,6 +176,13 @@ def task_violations(
 
 def param_violations(params: object, builtin: ModuleSyntax, *, params_key: str) -> list[Violation]:
     """Validate a module's params, with a hint for task keys that are indented too far."""
+    errors = _param_errors(params, builtin, params_key)
+    if errors and (note := params_note(params_key, params)):
+        errors[0] = errors[0]._replace(message=f"{errors[0].message} ({note})")
+    return errors
+
+
+def _param_errors(params: object, builtin: ModuleSyntax, params_key: str) -> list[Violation]:
     errors = violations(params, builtin.params, templates=True)
     if not errors:
         return []

@@ -12,6 +12,8 @@ from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.effects import Touch
 from preflight.project.actions.remote import is_remote
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
+from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
+from preflight.project.templating.scope import template_error
 from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
 from preflight.run.inputs.displayed_params import display_params
@@ -89,7 +91,12 @@ class TaskReport:
 
     def render_name(self) -> None:
         """Render the task's name. Raises :class:`PreflightError`."""
-        self._name = str(render(self._spec.name, self._scope))
+        try:
+            self._name = str(render(self._spec.name, self._scope))
+        except PreflightError as exc:
+            if item_paths_in_name(self._spec) and self._spec.loop_var not in self._scope.vars:
+                raise template_error(item_in_name_message(self._spec)) from exc
+            raise
 
     def restart_clock(self) -> None:
         """Restart the clock, to exclude time spent waiting."""

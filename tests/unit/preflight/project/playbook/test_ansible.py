@@ -50,7 +50,9 @@ def test_hints_for_modules_and_keywords_give_valid_tasks(tmp_path):
     site = Site(tmp_path)
     for source in ("player.asc", "player.list"):
         site.write(source, "")
-    site.playbook(*tasks, vars={"films": {"day": 1}, "nas_password": "{{ env.NAS }}"})
+    site.playbook(
+        *tasks, vars={"films": {"day": 1}, "folders": ["a"], "nas_password": "{{ env.NAS }}"}
+    )
     site.run("validate", "site.yml", "--strict")
 
 
@@ -107,6 +109,12 @@ def test_hints_for_variables_have_values(tmp_path):
         ("pause: {seconds: 1}", "cmd: sleep"),
         ("meta: end_host", "give the remaining tasks a 'when'"),
         ("apt_repository: {repo: a}", "/etc/apt/sources.list.d"),
+        ("apt_repository: {repo: a}", "[signed-by=PATH]"),
+        ("apt_key: {url: a}", "dest: /etc/apt/trusted.gpg.d/player.asc"),
+        ("local_action: wait_for host=a", "'reboot' waits itself"),
+        ("directory: {path: /a, recurse: true}", "chown -R"),
+        ("file: {path: /a, owner: a}", "for a folder, use the module 'directory'"),
+        ("ufw: {state: reloaded}", "[reload]"),
         ("ufw: {state: enabled}", "args: [--force, enable]"),
         ("shell: {cmd: reboot}, async: 1", "use the module 'reboot'"),
         ("debug: {msg: \"{{ lookup('file', 'a') }}\"}", "send a file with 'src'"),
@@ -301,3 +309,75 @@ def test_started_is_running():
     task = {"name": "a", "execute": "a.exe"}
     started, running = (task | {"state": state} for state in ("started", "running"))
     assert bind_scheduled_task(started) == bind_scheduled_task(running)
+
+
+@pytest.mark.parametrize(
+    ("task", "is_told"),
+    [
+        ("ansible.builtin.user: {name: pi, groups: pi}", True),
+        ("user: name=pi groups=pi", True),
+        ("user: {name: pi, groups: pi}", True),
+        ("user: {name: pi, groups: [pi], state: present}", True),
+        ("user: name=pi groups=pi append=yes", False),
+        ("user: {name: pi, groups: pi, only_groups: true}", False),
+        ("user: {name: pi, state: present}", False),
+    ],
+)
+def test_advice_for_groups_without_append_names_the_other_groups(tmp_path, task, is_told):
+    site = Site(tmp_path)
+    site.write("site.yml", f"tasks: [{{{task}}}]")
+    assert ("from its other groups" in site.run("validate", "site.yml", code=2)) == is_told
+
+
+def test_advice_for_groups_in_a_text_keeps_the_variable(tmp_path):
+    site = Site(tmp_path)
+    variables = {"NAME": "video, audio"}
+    site.playbook({"user": {"name": "pi", "groups": "{{ NAME }}"}}, vars=variables)
+    (groups,) = re.findall(r'write "(.*)"', site.run("validate", "site.yml", code=2))
+    site.playbook({"user": {"name": "pi", "groups": groups}}, vars=variables)
+    site.run("validate", "site.yml")
+    site.playbook({"debug": {"msg": "<{{ item }}>"}, "for_each": groups}, vars=variables)
+    assert "<audio>" in site.apply()
+
+
+def test_hint_for_with_items_loops_over_a_variable(tmp_path):
+    _, loop = snippets({"": KEYWORD_HINTS["with_items"]})
+    site = Site(tmp_path)
+    task = {"debug": {"msg": "<{{ item }}>"}, **yaml.safe_load(loop)}
+    site.playbook(task, vars={"folders": ["a", "b"]})
+    assert "<b>" in site.apply()
+
+
+def test_hint_for_insertafter_adds_the_line_after_the_last_match(tmp_path):
+    (anchor,) = snippets({"": BUILTINS["file_line"].param_hints["insertafter"]})
+    site = Site(tmp_path)
+    site.write("sudoers", "Defaults a\nDefaults b\nroot\n")
+    params = {"path": "sudoers", "line": "new"}
+    site.playbook({"file_line": params | {"after": "Defaults"}})
+    assert "must match a whole line" in " ".join(site.apply(code=1).split())
+    site.playbook({"file_line": params | yaml.safe_load(anchor)})
+    site.apply()
+    assert site.read("sudoers") == "Defaults a\nDefaults b\nnew\nroot\n"
+
+
+NAMED_BY_ITEM = sh("true") | {"name": "Folder {{ d }}", "for_each": "{{ dirs }}", "loop_var": "d"}
+
+
+@pytest.mark.parametrize("condition", [{}, {"when": "dirs is defined"}, {"when": False}])
+def test_loop_var_in_a_name_is_refused_before_the_run(tmp_path, condition):
+    site = Site(tmp_path)
+    site.playbook(NAMED_BY_ITEM | condition, vars={"dirs": ["a"]})
+    for output in (site.run("validate", "site.yml", code=2), site.apply(code=2)):
+        assert "d is not available here" in output
+        assert "add it to vars" not in output
+
+
+def test_loop_var_in_a_name_is_not_refused_where_it_may_work(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(NAMED_BY_ITEM, vars={"dirs": ["a"], "d": "all"})
+    assert "Folder all" in site.apply()
+    site.write("actions/a/action.yml", yaml.safe_dump({"tasks": [NAMED_BY_ITEM]}))
+    site.playbook({"uses": "a", "when": "dirs is defined"})
+    assert "d is not available here" in site.apply()
+    site.playbook({"uses": "a", "when": "facts.hostname != ''"}, vars={"dirs": ["a"]})
+    assert "did you mean" not in site.apply(code=1)
