@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.events.masking.credentials import has_credential
+from preflight.events.masking.credentials import has_credential, without_credentials
 from preflight.events.masking.names import is_plaintext_password, is_sensitive_name
 
 
@@ -47,4 +47,41 @@ def test_text_may_hold_a_credential(text):
 
 @pytest.mark.parametrize("text", ["volume=5", "password=", "https://cms/keys", "enter a password"])
 def test_a_mention_is_no_credential(text):
+    assert not has_credential(text)
+
+
+@pytest.mark.parametrize("name", ["AuthPass", "smtp_pass", "DB_PASS", "mysql-pass", "proxy_pass"])
+@pytest.mark.parametrize("value", ["hunter2", "12345678", "80s-music", "nothing"])
+def test_pass_as_the_last_word_names_a_password(name, value):
+    assert is_plaintext_password(name, value)
+    for form in ("{}={}", "{} = {}", "{}: '{}'", '"{}": "{}"'):
+        assert has_credential(form.format(name, value))
+        assert value not in without_credentials(form.format(name, value))
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("proxy_pass", "http://127.0.0.1:8080"),
+        ("fastcgi_pass", "php"),
+        ("uwsgi_pass", "unix:/run/cms.sock"),
+        ("grpc_pass", "127.0.0.1:9000"),
+        ("bypass", "cache"),
+        ("COMPASS", "north"),
+        ("low_pass", "80"),
+        ("HighPass", "0.5"),
+        ("two_pass", "true"),
+        ("pass_file", "/etc/key"),
+    ],
+)
+def test_pass_has_other_meanings(name, value):
+    assert not is_plaintext_password(name, value)
+    for form in ("{} {};", "{}={}", "{} = {}", "{}: {}", "{}: '{}'", '"{}": "{}",'):
+        text = form.format(name, value)
+        assert not has_credential(text)
+        assert without_credentials(text) == text
+
+
+@pytest.mark.parametrize("text", ["except OSError:\n    pass\n", "# Second pass: sort", "DB_PASS="])
+def test_pass_in_code_or_prose_is_no_credential(text):
     assert not has_credential(text)
