@@ -130,6 +130,11 @@ def _ignored_at(source: Source, pointer: str) -> list[str]:
     return split_names(as_dict(tasks[0]).get("ignore_warnings")) if tasks else []
 
 
+def _plaintext_passwords(prepared: Prepared) -> Iterator[NamedWarning]:
+    find = partial(plaintext_passwords, playbook=prepared.playbook, plans=prepared.plans)
+    return _in_sources(find, prepared)
+
+
 def _unreadable_key(prepared: Prepared) -> list[NamedWarning]:
     return validate_secrets(prepared.plans, prepared.vault, prepared.playbook)[1]
 
@@ -172,7 +177,7 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
     Warn.SECRET_UNREADABLE: _unreadable_key,
     Warn.WRONG_RECIPIENTS: _wrong_recipients,
     Warn.MISREAD_VALUE: partial(_in_sources, misread_values),
-    Warn.PLAINTEXT_PASSWORD: partial(_in_sources, lambda source: plaintext_passwords([source])),
+    Warn.PLAINTEXT_PASSWORD: _plaintext_passwords,
     Warn.INVALID_PARAM: _invalid_params,
     Warn.MISSING_SOURCE: _missing_sources,
     Warn.DUPLICATE_ADDRESS: _duplicate_addresses,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from base64 import b64decode
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from preflight.errors import ConfigError, PreflightError, Problem
@@ -50,15 +50,22 @@ def validate_secrets(
     return [*errors, *failures], warnings
 
 
-def plaintext_passwords(sources: Iterable[Source]) -> list[NamedWarning]:
-    """Report values in playbooks and ``preflight.yml`` that look like plain-text passwords."""
-    message = "looks like a plain-text password: run preflight secret encrypt NAME, use secret:NAME"
-    return [
-        Warn.PLAINTEXT_PASSWORD.about(source.problem(message, keys))
-        for source in sources
-        for keys, text in texts_with_paths((), source.data)
-        if keys and keys[0] not in ("secrets", "warnings") and is_plaintext_password(keys[-1], text)
-    ]
+def plaintext_passwords(
+    source: Source, playbook: Playbook, plans: Sequence[TargetPlan]
+) -> Iterator[NamedWarning]:
+    """Report the values in a YAML file that look like plain-text passwords.
+
+    A role's defaults are meant to be overridden, not edited, so they count only while in use.
+    """
+    has_defaults = source in playbook.default_sources
+    fix = "set this variable to secret:NAME in the playbook" if has_defaults else "use secret:NAME"
+    message = f"looks like a plain-text password: run preflight secret encrypt NAME, {fix}"
+    for keys, text in texts_with_paths((), source.data):
+        if not keys or keys[0] in ("secrets", "warnings"):
+            continue
+        is_overridden = has_defaults and all(keys[0] in plan.vars for plan in plans)
+        if not is_overridden and is_plaintext_password(keys[-1], text):
+            yield Warn.PLAINTEXT_PASSWORD.about(source.problem(message, keys))
 
 
 def _try_decrypt(

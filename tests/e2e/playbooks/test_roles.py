@@ -210,6 +210,45 @@ def test_each_role_has_its_own_variables(site):
     assert "page is not defined: only the tasks of kiosk see it" in site.apply(code=2)
 
 
+def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
+    role(site, writes(site, "x"), defaults="smtp_pass: admin")
+    ansible_inventory(site)
+    site.write("hosts.ini", "here ansible_connection=local\nthere ansible_connection=local\n")
+    site.write("host_vars/here.yml", "smtp_pass: ''")
+    assert "set this variable to secret:NAME in the playbook" in site.run("validate", "site.yml")
+    site.write("host_vars/there.yml", "smtp_pass: ''")
+    site.run("validate", "site.yml", "--strict")
+    site.write("roles/kiosk/vars/main.yml", "smtp_pass: admin")  # the inventory cannot override it
+    assert "vars/main.yml:1" in site.run("validate", "site.yml", "--strict", code=2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("place", ["playbook", "preflight-vars"])
+def test_secret_that_only_preflight_reads_leaves_ansible_its_password(site, place):
+    task = renders(site, "wifi.j2")
+    role(site, task, defaults="wifi_password: changeme")
+    site.write("roles/kiosk/templates/wifi.j2", "psk={{ wifi_password }}")
+    template = {"src": "wifi.j2", "dest": task["file"]["dest"]}
+    site.write("roles/kiosk/tasks/main.yml", json.dumps([{"template": template}]))
+    site.write("play.yml", "[{hosts: all, gather_facts: false, roles: [kiosk]}]")
+    site.write("host_vars/here.yml", "wifi_password: for-ansible")
+    ansible_inventory(site)
+    if place == "playbook":
+        site.playbook({"uses": "kiosk"}, vars={"wifi_password": "secret:wifi"})
+    else:
+        site.edit("preflight.yml", "vars_dir: .", "vars_dir: [., preflight-vars]")
+        site.write("preflight-vars/host_vars/here.yml", "wifi_password: secret:wifi")
+    site.write("value.txt", "for-preflight")
+    site.run("secret", "identity", "generate", "--out", "key.txt")
+    site.run("secret", "encrypt", "wifi", "--identity", "key.txt", "--from-file", "value.txt")
+
+    assert "defaults/main.yml" not in site.run("validate", "site.yml")
+    site.apply()
+    assert site.read("out") == "psk=for-preflight"
+    ansible(site, "play.yml")
+    assert site.read("out") == "psk=for-ansible"
+
+
 def test_mistakes_are_explained(site):
     site.write("roles/kiosk/tasks/main.yml", "[]")
     assert "write the role's tasks in " in site.apply(code=2)

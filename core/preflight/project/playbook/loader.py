@@ -140,6 +140,7 @@ class _Loader:
             files=list(self._files.values()),
             rollout=self._rollout,
             role_sources=self._role_files.sources,
+            default_sources=self._role_files.default_sources,
             role_warnings=self._role_files.warnings,
             has_become=has_become,
         )

@@ -418,6 +418,7 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     files: list[PlaybookFile] = []
     rollout: RolloutOptions = RolloutOptions()
     role_sources: list[Source] = []
+    default_sources: list[Source] = []  # the role_sources that hold defaults
     role_warnings: list[NamedWarning] = []
     has_become: bool | None = None
 

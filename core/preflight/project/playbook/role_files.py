@@ -45,6 +45,7 @@ class RoleFiles:
 
     def __init__(self) -> None:
         self.sources: list[Source] = []
+        self.default_sources: list[Source] = []  # those of them that are in ``defaults``
         self.warnings: list[NamedWarning] = []
 
     def read(self, action_folder: Path, inputs: Iterable[str]) -> Role | None:
@@ -71,6 +72,8 @@ class RoleFiles:
                     message = f"is encrypted with Ansible Vault and is not read: {hint}"
                     self.warnings.append(Warn.ANSIBLE_VAULT.about(layer.locations[name](message)))
         self.sources += files.sources
+        if folder.name == "defaults":
+            self.default_sources += files.sources
         self.warnings += files.warnings
         for problem in files.problems:
             problem.message = f"the action gets no variables from this file: {problem.message}"
