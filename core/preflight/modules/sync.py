@@ -56,7 +56,7 @@ from preflight.modules.apps.launcher import AppName
 from preflight.modules.folders.comparison import Comparison, compare, inspect_folder, scan_dest
 from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.modules.folders.lfs import is_pointer_file
-from preflight.modules.folders.saved_files import FilesSavedError, read_again
+from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.update import Updated, update_folder
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.support.base import Applied, Diff, StateModule
@@ -269,7 +269,9 @@ async def _stage(
     except PreflightError as exc:
         may_be_saved = may_reread and exc.reason in (Reason.MODULE_ERROR, Reason.TARGET_ERROR)
         if may_be_saved and (saved := await run_in_thread(partial(read_again, source, sent()))):
-            raise FilesSavedError(saved) from exc
+            now = await _read_source(params, ctx)
+            if complete := with_new_files(saved, now, is_build=params.build):
+                raise FilesSavedError(complete) from exc
         raise
     return staged
 

@@ -1,8 +1,8 @@
 """Read a folder's files again if they are saved during their upload.
 
 An upload fails before it replaces anything once a source changes. An editor's save is over in a
-moment, so the update can start again with the new content. The listing of the folder stays as it
-was, so nothing else is copied or deleted than the check has found.
+moment, so the update can start again with the new content. A saved page may name files that are
+new too, so those are added. Nothing else is deleted than the check has found.
 """
 
 from __future__ import annotations
@@ -60,3 +60,14 @@ def read_again(source: Tree, sent: Iterable[ListedFile]) -> Tree | None:
         )
         has_new_content |= sha256 != file.sha256
     return replace(source, entries=entries) if has_new_content else None
+
+
+def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree | None:
+    """Return the listing ``saved`` with the entries that the source has gained by ``now``.
+
+    Returns nothing if one is large, or belongs to a build, which is then still being made.
+    """
+    new = {name: entry for name, entry in now.entries.items() if name not in saved.entries}
+    if any(is_build or entry.size >= LARGE_BYTES for entry in new.values()):
+        return None
+    return replace(saved, entries=saved.entries | new)

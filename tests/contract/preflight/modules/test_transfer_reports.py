@@ -199,6 +199,31 @@ async def test_small_source_that_is_saved_is_read_again(
     assert dest.read_bytes() == (b"old" if is_reviewed else FILM[::-1])
 
 
+@pytest.mark.parametrize("size", [1, 4 * MIB])
+async def test_saved_page_never_goes_live_without_its_new_file(bench, task, monkeypatch, size):
+    source, dest, put_parts = bench.folder / "src", bench.folder / "dest", bench.target.put_parts
+    old = {"index.html": b"old.js", "old.js": b""}
+    write_tree(dest, old)
+    write_tree(source, old | {"index.html": b"old.js, edited"})
+    saved = {"index.html": b"js/new.js", "js/new.js": bytes(size)}
+
+    async def send_and_save(*args, **options):
+        bench.target.put_parts = put_parts
+        await put_parts(*args, **options)
+        write_tree(source, saved)
+        (source / "old.js").unlink()
+
+    bench.target.put_parts = send_and_save
+    monkeypatch.setattr(saved_source, "_REST_S", 0)
+    if size == 1:
+        await bench.apply("sync", **task)
+        assert read_tree(dest) == old | saved | {"js": None, "new.mp4": FILM}
+    else:
+        with pytest.raises(ModuleError, match="html changed while it was sent"):
+            await bench.apply("sync", **task)
+        assert (dest / "index.html").read_bytes() == b"old.js"
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
