@@ -17,10 +17,12 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     """The ``levels`` of the warnings that are not simply shown, by name."""
 
     levels: Mapping[str, Level] = {}
+    ignored_by_run: frozenset[str] = frozenset()  # as opposed to the project's standing choices
 
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
         """Return this policy with ``names`` ignored, even those that were errors."""
-        return WarningPolicy({**self.levels, **dict.fromkeys(names, "ignore")})
+        by_run = self.ignored_by_run.union(names)
+        return WarningPolicy({**self.levels, **dict.fromkeys(by_run, "ignore")}, by_run)
 
     def is_ignored(self, name: str) -> bool:
         return self.levels.get(name) == "ignore"

@@ -52,6 +52,8 @@ from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 
 _DOUBTFUL = History(is_doubtful=True)
+_EMPTYING = {Warn.FOLDER_EMPTIED, Warn.OTHERS_FILES_DELETED}
+"""A run that ignores both empties a folder for everybody. A project's setting never does."""
 
 
 class IgnoredFiles:
@@ -130,6 +132,12 @@ class IgnoredFiles:
             for name in surplus
             if (history := _DOUBTFUL if note is None else note.get(self._key(name)))
         }
+        has_films = any(
+            _is_real_file(name) and self._is_ignored(name) for name in _files(self._source)
+        )
+        if not has_films and ctx.warning_gate.policy.ignored_by_run >= _EMPTYING:
+            self._removable = await self._versions_on_target(histories, ctx)
+            return frozenset()
         self._removable = await self._applied_among(histories, ctx)
         kept, problem = histories.keys() - self._removable.keys(), ""
         if doubtful := {name for name in kept if histories[name].is_doubtful}:
@@ -139,16 +147,11 @@ class IgnoredFiles:
             elif note is None:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
         if kept:
-            ctx.warn(_kept_warning(self._goal, kept, problem))
-        if self._removable and self._has_only_tracked_content():
+            ctx.warn(_kept_warning(self._goal, kept, problem, has_films=has_films))
+        # A source with only placeholders has its own warning, in ``deletion.py``.
+        if self._removable and not has_films and any(map(_is_real_file, _files(self._source))):
             ctx.warn(_last_files_warning(self._goal, self._removable))
         return frozenset(kept)
-
-    def _has_only_tracked_content(self) -> bool:
-        """A source with only placeholders has its own warning, in ``deletion.py``."""
-        files = [name for name in _files(self._source) if is_content(name, "file")]
-        content = [name for name in files if not is_placeholder(name)]
-        return bool(content) and not any(map(self._is_ignored, content))
 
     async def may_be_emptied(self) -> bool:
         """Return whether emptying the folder is safe: Git guards it, or the files were ours."""
@@ -358,6 +361,10 @@ def _files(tree: Tree) -> Iterator[str]:
     return (name for name, entry in tree.entries.items() if entry.kind == "file")
 
 
+def _is_real_file(name: str) -> bool:
+    return is_content(name, "file") and not is_placeholder(name)
+
+
 def _not_noted_warning(goal: Goal) -> NamedWarning:
     problem = f"cannot note on the target which files were applied to {goal.path}"
     risk = "another checkout could delete or replace them"
@@ -374,13 +381,17 @@ def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
     )
 
 
-def _kept_warning(goal: Goal, kept: Collection[str], git_problem: str) -> NamedWarning:
+def _kept_warning(
+    goal: Goal, kept: Collection[str], git_problem: str, *, has_films: bool
+) -> NamedWarning:
     names = named(kept)
     cause = "Git ignores"
     if git_problem:
         cause = f"Git could not say ({git_problem}) whether it ignores"
+    on_purpose = f"to empty the folder for everybody, {Advice.EMPTY_FOLDER}"
+    if has_films:
+        on_purpose = "to retire one for everybody, apply with it, and then without it"
     return Warn.IGNORED_FILES_KEPT.saying(
         f"delete leaves {names} in {goal.path}, because {cause} such files and this checkout has "
-        f"no record of applying these versions: copy them into {goal.origin}; to remove them on "
-        "purpose, do so from a checkout that has applied them, or on the target with preflight exec"
+        f"no record of applying these versions: copy them into {goal.origin}; {on_purpose}"
     )

@@ -40,6 +40,7 @@ class Undoing(NamedTuple):
             return frozenset()
         advice = f"{self.advice} on purpose, {Advice.IGNORE_WARNING.format(warning=self.warning)}"
         if is_forbidden(self.warning, ctx):
+            advice += ", which holds for all tasks"
             ctx.warn(self.left_warning.saying(f"{self.if_left}: {advice}"), stops=False)
             return frozenset(self.names)
         ctx.warn(self.warning.saying(f"{self.if_made}: {advice}"))

@@ -480,6 +480,26 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     assert "does not bring back" in anna.run("check", "site.yml", code=1)
 
 
+def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
+    anna, bob = strict_team(tmp_path, player, "older_version")
+    both = "folder_emptied,others_files_deleted"
+    bob.write("films/b.mp4", "b")
+    bob.run("apply", "site.yml")
+    anna.run("apply", "site.yml", "--ignore-warning", both)
+    assert files(player) == {"list", "a.mp4", "b.mp4"}  # her source still has a film
+    (anna.folder / "films/a.mp4").unlink()
+    settings = json.loads((anna.folder / "preflight.yml").read_text())
+    settings["warnings"] = dict.fromkeys(both.split(","), "ignore")
+    anna.write("preflight.yml", json.dumps(settings))
+    assert f"pass --ignore-warning {both}" in " ".join(anna.run("apply", "site.yml").split())
+    assert files(player) == {"list", "b.mp4"}
+    anna.run("check", "site.yml", "--save", "review.json", "--ignore-warning", both)
+    anna.run("apply", "--reviewed", "review.json")
+    assert files(player) == {"list"}
+    assert "does not bring back a.mp4, b.mp4" in bob.run("apply", "site.yml", code=1)
+    assert files(player) == {"list"}
+
+
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
     apply_bundle(anna)
