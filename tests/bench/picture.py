@@ -67,7 +67,7 @@ def compare(server: Sshd, tool: Peer, delay_ms: int) -> None:
             else:
                 copy.write_bytes(random.Random(1).randbytes(_PICTURE_BYTES - 1000))
             processes, trips = cost(tool, job, line, delay_ms / 1000)
-            goal = _GOAL if case == "new" and tool.name == "preflight-tui" else ""
+            goal = _GOAL if tool.name == "preflight-tui" else ""
             more = f"{processes - base_processes:+3} processes {trips - base_trips:+3} round trips"
             print(f"  {case:<11} {more} {goal}", flush=True)
 

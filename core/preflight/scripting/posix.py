@@ -47,6 +47,18 @@ stat_of() {
 """)
 """Defines ``stat_of``, whose argument must not start with a hyphen."""
 
+STAT_AND_SIZE = STAT + compact(r"""
+# A plain command in $( ) costs one process; a function would cost two.
+read_stat() {
+  if stat=$(stat -L -c %s:%a:%u:%g:%U:%G "$1" 2>/dev/null); then
+    stat_size=${stat%%:*} stat=${stat#*:}
+  else
+    stat=$(stat_of "$1") stat_size=
+  fi
+}
+""")
+"""Defines ``read_stat``, which sets ``$stat`` to ``stat_of``, and ``$stat_size`` if it can."""
+
 FOLLOW = compact(r"""
 # Resolve the links at the end of $path; fail if the result has no parent directory. Older macOS
 # lacks readlink -f.
@@ -213,7 +225,7 @@ die() { printf '%s\n' "$1" >&2; exit 90; }"""
 # Variables: $P the path, $M the mode or empty, $T the temporary name, $S the size in bytes.
 # A symbolic link is followed, and an existing file keeps its mode and owner.
 RESOLVE = compact(
-    STAT
+    STAT_AND_SIZE
     + FOLLOW
     + DIE
     + r"""
@@ -224,7 +236,8 @@ if [ -d "$path" ]; then die 'Is a directory'; fi
 old=
 if [ -e "$path" ]; then
   [ -f "$path" ] || die 'is not a regular file'
-  old=$(stat_of "$path")
+  read_stat "$path"
+  old=$stat
   [ -n "$old" ] || die 'failed to read its mode and owner'
 fi
 folder=${path%/*}

@@ -19,7 +19,15 @@ from preflight.modules.paths.homes import FIND_HEIR, HEIR_NAME
 from preflight.modules.support.params import quote_path
 from preflight.modules.support.script_output import assign, error_summary, fields, padded
 from preflight.redaction import is_private_mode
-from preflight.scripting.posix import FAST_SUM, FIND_HASH, FOLLOW, IS_MISSING, STAT, SUM, compact
+from preflight.scripting.posix import (
+    FAST_SUM,
+    FIND_HASH,
+    FOLLOW,
+    IS_MISSING,
+    STAT_AND_SIZE,
+    SUM,
+    compact,
+)
 from preflight.warnings import NamedWarning, Warn
 
 MAX_SHOWN_BYTES = 64 * 1024
@@ -89,10 +97,9 @@ else
   [ -w "${dir:-/}" ] || unwritable 1
 fi
 """)
-# A plain command in $( ) costs one process; a function would cost two.
-_STAT = compact(f"""{STAT}
+_STAT = compact(f"""{STAT_AND_SIZE}
 if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}; then
-  stat=$(stat -L -c %a:%u:%g:%U:%G "$p" 2>/dev/null) || stat=$(stat_of "$p")
+  read_stat "$p"
   add "stat=$stat"
   # Owning / implies root, and testing that starts no process.
   [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ] || add cannot_chmod=yes
@@ -119,7 +126,7 @@ fi
 """
 _CONTENT = r"""
 if [ "$kind" = file ] && [ -r "$p" ] && [ "$hash" != "$expected" ] &&
-  [ "$(wc -c <"$p")" -le "$max_bytes" ]; then
+  [ "${stat_size:-$(wc -c <"$p")}" -le "$max_bytes" ]; then
   printf '%scontent:
 ' "$report"
   report=

@@ -97,7 +97,7 @@ WRITE_THEN = WRITE + _THEN
 """Like :data:`WRITE`, before another script. If that fails, the exit code is ``ONLY_WRITTEN``."""
 
 _SKIP_IF_SAME = r"""
-if [ -n "$old" ] && [ "$(wc -c <"$path")" -eq "$S" ]; then
+if [ -n "$old" ] && [ "${stat_size:-$(wc -c <"$path")}" -eq "$S" ]; then
   sum=$(sha256sum <"$path" 2>/dev/null || shasum -a 256 <"$path" 2>/dev/null)
   if [ "${sum%% *}" = "$H" ]; then
     if [ -n "$M" ]; then chmod "$M" "$path" || exit 92; fi

@@ -137,8 +137,10 @@ def boot_text(token: str, script: str = "") -> bytes:
 
 def cleanup_text(paths: Iterable[str]) -> bytes:
     """Return a command that makes the shell remove ``paths`` when it exits."""
-    names = [quote(path.encode("utf-8", "surrogateescape")) for path in paths]
-    return b"pf_cleanup() { " + (b" ".join([b"rm -rf --", *names]) if names else b":") + b"; }\n"
+    names = b" ".join(quote(path.encode("utf-8", "surrogateescape")) for path in paths)
+    # They are usually gone by then, and testing that starts no process.
+    remove = b'for pf_left; do [ -e "$pf_left" ] || continue; rm -rf -- "$@"; return; done'
+    return b"pf_cleanup() { set -- " + names + b"; " + remove + b"; }\n"
 
 
 def operation_text(
