@@ -131,7 +131,12 @@ def _ignored_at(source: Source, pointer: str) -> list[str]:
 
 
 def _plaintext_passwords(prepared: Prepared) -> Iterator[NamedWarning]:
-    find = partial(plaintext_passwords, playbook=prepared.playbook, plans=prepared.plans)
+    find = partial(
+        plaintext_passwords,
+        playbook=prepared.playbook,
+        plans=prepared.plans,
+        inventory=prepared.project.sources,
+    )
     return _in_sources(find, prepared)
 
 

@@ -481,7 +481,9 @@ BUILTIN = Builtin(
     elevation=in_protected_folder("path"),
     ansible={
         "lineinfile": "{path: /etc/app.conf, regex: '^port=', line: port=80}",
-        "blockinfile": "{path: /etc/hosts, block: 192.0.2.10 films}",
+        "blockinfile": (
+            "{path: /etc/hosts, block: 192.0.2.10 films, marker: '# {mark} ANSIBLE MANAGED BLOCK'}"
+        ),
         "ini_file": "{path: /etc/app.ini, after: '[screen]', regex: '^width *=', line: width=800}",
         "replace": "{path: /etc/app.conf, regex: old, replace: new}",
         "win_hosts": (

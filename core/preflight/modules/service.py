@@ -785,7 +785,8 @@ BUILTIN = Builtin(
         "masked": "write `{state: stopped, startup_type: disabled}`",
         "daemon_reload": "leave it out, or delete the task if it does nothing else: a service task "
         "reloads systemd if the files of its unit have changed, or those of the service that its "
-        "timer starts",
+        "timer starts; for a unit without such a task, "
+        "run systemctl daemon-reload in a shell task with on_change",
         "scope": "for a user's unit, write 'user: NAME'; the task needs root, so keep "
         "become, but without a become user",
     },

@@ -51,7 +51,7 @@ def validate_secrets(
 
 
 def plaintext_passwords(
-    source: Source, playbook: Playbook, plans: Sequence[TargetPlan]
+    source: Source, playbook: Playbook, plans: Sequence[TargetPlan], inventory: Sequence[Source]
 ) -> Iterator[NamedWarning]:
     """Report the values in a YAML file that look like plain-text passwords.
 
@@ -59,6 +59,8 @@ def plaintext_passwords(
     """
     has_defaults = source in playbook.default_sources
     fix = "set this variable to secret:NAME in the playbook" if has_defaults else "use secret:NAME"
+    if not has_defaults and source in (*inventory, *playbook.role_sources):
+        fix += "; if Ansible reads this file too, see preflight help passwords while you move"
     message = f"looks like a plain-text password: run preflight secret encrypt NAME, {fix}"
     for keys, text in texts_with_paths((), source.data):
         if not keys or keys[0] in ("secrets", "warnings"):

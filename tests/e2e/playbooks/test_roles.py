@@ -219,7 +219,21 @@ def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
     site.write("host_vars/there.yml", "smtp_pass: ''")
     site.run("validate", "site.yml", "--strict")
     site.write("roles/kiosk/vars/main.yml", "smtp_pass: admin")  # the inventory cannot override it
-    assert "vars/main.yml:1" in site.run("validate", "site.yml", "--strict", code=2)
+    warning = site.run("validate", "site.yml", "--strict", code=2)
+    assert "vars/main.yml:1" in warning
+    assert "if Ansible reads this file too" in warning
+
+
+def test_advice_for_blockinfile_takes_over_the_block_of_ansible(site):
+    site.playbook({"blockinfile": {"path": "/x", "block": "x"}})
+    advice = " ".join(site.run("validate", "site.yml", code=2).split())
+    marker = advice.partition("marker: '")[2].partition("'")[0]
+    block = "# BEGIN ANSIBLE MANAGED BLOCK\n{}\n# END ANSIBLE MANAGED BLOCK\n"
+    site.write("config.txt", block.format("cec=1"))
+    edit = {"path": str(site.folder / "config.txt"), "block": "cec=0", "marker": marker}
+    site.playbook({"file_line": edit})
+    site.apply()
+    assert site.read("config.txt") == block.format("cec=0")
 
 
 @pytest.mark.slow
