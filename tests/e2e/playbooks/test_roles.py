@@ -211,14 +211,16 @@ def test_each_role_has_its_own_variables(site):
 
 
 def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
-    role(site, writes(site, "x"), defaults="smtp_pass: admin")
+    role(site, writes(site, "x"), defaults="smtp_password: admin")
     ansible_inventory(site)
     site.write("hosts.ini", "here ansible_connection=local\nthere ansible_connection=local\n")
-    site.write("host_vars/here.yml", "smtp_pass: ''")
+    site.write("host_vars/here.yml", "smtp_password: ''")
     assert "set this variable to secret:NAME in the playbook" in site.run("validate", "site.yml")
-    site.write("host_vars/there.yml", "smtp_pass: ''")
+    site.write("host_vars/there.yml", "smtp_password: ''")
     site.run("validate", "site.yml", "--strict")
-    site.write("roles/kiosk/vars/main.yml", "smtp_pass: admin")  # the inventory cannot override it
+    site.write(
+        "roles/kiosk/vars/main.yml", "smtp_password: admin"
+    )  # the inventory cannot override it
     warning = site.run("validate", "site.yml", "--strict", code=2)
     assert "vars/main.yml:1" in warning
     assert "if Ansible reads this file too" in warning

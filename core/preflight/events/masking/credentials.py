@@ -8,7 +8,7 @@ from preflight.events.masking import MASK
 
 # A setting whose name ends in the word "pass", up to its value. The word has other meanings, so
 # this leaves out nginx's fastcgi_pass and uwsgi_pass, and a URL, a small number or a switch.
-PASS_SETTING = (
+_PASS_SETTING = (
     r"""(?:(?<!gi)[_-]|(?-i:[a-z](?=P))|\b(?=pass *=))pass["']?[ \t]*[=:][ \t]*+"""
     r"""(?!["']?(?:\w+://|(?:\d{1,5}(?:[.:]\d+)*|true|false|yes|no|on|off)(?![^\s"',;])))"""
 )
@@ -17,7 +17,7 @@ _CREDENTIAL = re.compile(
     r"""|(pass(word|wd|phrase)|secret|token|psk|api[_-]?key)["']\s+value=["'][^"']"""
     r"|PRIVATE KEY-----|AGE-SECRET-KEY-|://[^\s/:@]+:[^\s/@]+@"
     r"|[?&](key|sig|signature|auth)=\S|\bBearer \S|--(pass(word)?|token|api-key) +\S"
-    rf"|{PASS_SETTING}\S",
+    rf"|{_PASS_SETTING}\S",
     re.IGNORECASE,
 )
 # Each match contains one of these words, which are far faster to rule out.
@@ -35,7 +35,7 @@ _VALUES = (
     r"""(\bBearer )[^\s"']+""",
     r"""(--(?:pass(?:word)?|token|api-key)(?: +|",))""" + _WORD,
     r"""((?:pass(?:word|wd|phrase)|secret|token|psk|api[_-]?key)["']?[ \t]*[=:>][ \t]*)""" + _WORD,
-    f"({PASS_SETTING}){_WORD}",
+    f"({_PASS_SETTING}){_WORD}",
 )
 _VALUE_WORDS = (*_CREDENTIAL_WORDS, "credential", "curl")
 

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import re
 
-from preflight.events.masking.credentials import PASS_SETTING
-
 _PASSWORD = re.compile(
     r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|api[_-]?key)$"
     r"|^ansible_\w+_pass$",
     re.IGNORECASE,
 )
-_PASS_SETTING = re.compile(rf"[\w-]*{PASS_SETTING}", re.IGNORECASE)
 # Enough to hide a value, but too often something else to warn about it.
 _MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|psk)$", re.IGNORECASE)
 
@@ -25,6 +22,4 @@ def is_plaintext_password(key: object, value: str) -> bool:
     """Return whether a password's key has a literal value, not a template or secret reference."""
     is_literal = bool(value) and "{{" not in value and not value.startswith("secret:")
     is_switch = value.lower() in ("true", "false", "yes", "no", "on", "off")  # show_password: no
-    if not is_literal or is_switch or not isinstance(key, str):
-        return False
-    return bool(_PASSWORD.search(key) or _PASS_SETTING.match(f"{key}={value}"))
+    return is_literal and not is_switch and isinstance(key, str) and bool(_PASSWORD.search(key))

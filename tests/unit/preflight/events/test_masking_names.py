@@ -52,8 +52,8 @@ def test_a_mention_is_no_credential(text):
 
 @pytest.mark.parametrize("name", ["AuthPass", "smtp_pass", "DB_PASS", "mysql-pass", "proxy_pass"])
 @pytest.mark.parametrize("value", ["hunter2", "12345678", "80s-music", "nothing"])
-def test_pass_as_the_last_word_names_a_password(name, value):
-    assert is_plaintext_password(name, value)
+def test_pass_as_the_last_word_is_hidden_without_a_warning(name, value):
+    assert not is_plaintext_password(name, value)
     for form in ("{}={}", "{} = {}", "{}: '{}'", '"{}": "{}"'):
         assert has_credential(form.format(name, value))
         assert value not in without_credentials(form.format(name, value))
