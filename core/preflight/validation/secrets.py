@@ -58,8 +58,8 @@ def plaintext_passwords(
     A role's defaults are meant to be overridden, not edited, so they count only while in use.
     """
     has_defaults = source in playbook.default_sources
-    fix = "set this variable to secret:NAME in the playbook" if has_defaults else "use secret:NAME"
-    if not has_defaults and source in (*inventory, *playbook.role_sources):
+    fix = "override it with secret:NAME in group_vars" if has_defaults else "use secret:NAME"
+    if source in (*inventory, *playbook.role_sources):
         fix += "; if Ansible reads this file too, see preflight help passwords while you move"
     message = f"looks like a plain-text password: run preflight secret encrypt NAME, {fix}"
     for keys, text in texts_with_paths((), source.data):

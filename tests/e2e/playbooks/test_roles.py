@@ -215,7 +215,8 @@ def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
     ansible_inventory(site)
     site.write("hosts.ini", "here ansible_connection=local\nthere ansible_connection=local\n")
     site.write("host_vars/here.yml", "smtp_password: ''")
-    assert "set this variable to secret:NAME in the playbook" in site.run("validate", "site.yml")
+    # Not in the playbook, whose variables would replace the password of here.
+    assert "override it with secret:NAME in group_vars" in site.run("validate", "site.yml")
     site.write("host_vars/there.yml", "smtp_password: ''")
     site.run("validate", "site.yml", "--strict")
     site.write(
