@@ -8,7 +8,7 @@ from threading import Lock, Thread
 from time import monotonic
 
 from preflight_sdk.codec import Envelope, Raw, encode
-from preflight_sdk.context import CleanupContext, wait_on
+from preflight_sdk.context import CleanupContext, Wakeup, wait_on
 from preflight_sdk.errors import (
     OP_FAILED,
     TOO_LARGE,
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Protocol
 
-    from preflight_sdk.context import Context, Wakeup
+    from preflight_sdk.context import Context
 
     Send = Callable[[str, bytes], None]
 
@@ -83,7 +83,7 @@ class Writer:
         self._lock = Lock()
         self._broken = False
         self._posting = Lock()
-        self._posted: SimpleQueue[bytes | SimpleQueue[None]] | None = None
+        self._posted: SimpleQueue[bytes | Wakeup] | None = None
         self._posted_bytes = 0
         self.limit = DEFAULT_LIMIT
 
@@ -126,14 +126,14 @@ class Writer:
     def drain(self, seconds: float) -> None:
         """Wait up to ``seconds`` for the queued frames to be written."""
         if self._posted is not None:
-            done: SimpleQueue[None] = SimpleQueue()
+            done = Wakeup()
             self._posted.put(done)
             wait_on(done, seconds)
 
-    def _write_posted(self, posted: SimpleQueue[bytes | SimpleQueue[None]]) -> None:
+    def _write_posted(self, posted: SimpleQueue[bytes | Wakeup]) -> None:
         while True:
             frame = posted.get()
-            if isinstance(frame, SimpleQueue):
+            if isinstance(frame, Wakeup):
                 frame.put(None)
                 continue
             try:
@@ -176,7 +176,7 @@ class Turn:
         self._ops = ops
         self._tag = tag
         self.ctx = ctx
-        self.wakeup: Wakeup = SimpleQueue()
+        self.wakeup = Wakeup()
         self.deadline = None if timeout is None else monotonic() + timeout
         self.grace_s = min(GRACE_S, timeout or 0.0)
 

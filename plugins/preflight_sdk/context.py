@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import signal
-from queue import Empty, SimpleQueue
+from contextlib import suppress
+from queue import Empty
 from threading import Lock, Thread, get_ident
 from time import sleep
 
@@ -20,8 +21,6 @@ if TYPE_CHECKING:
 
     T = TypeVar("T")
 
-    Wakeup = SimpleQueue[None]
-
     class Waiter(Protocol):
         """A queue-like object to notify on cancellation."""
 
@@ -33,6 +32,28 @@ if TYPE_CHECKING:
 _NO_RUN = RunInfo()
 
 _RETRY_S = 0.02
+
+
+class Wakeup:
+    """Wakes one waiting thread. Signals that arrive before it waits count as one.
+
+    ``SimpleQueue`` has the same methods, but will not do. In Python 3.11, its ``get`` waits forever
+    if the thread is held up until the timeout has passed.
+    """
+
+    def __init__(self) -> None:
+        self._lock = Lock()  # held while there is no signal
+        self._lock.acquire()
+
+    def put(self, item: None, /) -> None:
+        """Send the signal. This never blocks."""
+        with suppress(RuntimeError):  # the last one is still unread
+            self._lock.release()
+
+    def get(self, timeout: float | None) -> None:
+        """Wait for the signal. Raises Empty on timeout; None waits forever."""
+        if not self._lock.acquire(timeout=-1 if timeout is None else timeout):
+            raise Empty
 
 
 class Context:
@@ -121,7 +142,7 @@ class Context:
 
     def wait(self, seconds: float | None = None) -> bool:
         """Sleep until cancelled or for at most ``seconds``. Return whether cancelled."""
-        wakeup: Wakeup = SimpleQueue()
+        wakeup = Wakeup()
         self.add_wakeup(wakeup)
         wait_on(wakeup, seconds)
         self.remove_wakeup(wakeup)
@@ -209,7 +230,7 @@ class CleanupContext(Context):
 
 
 def wait_on(wakeup: Wakeup, seconds: float | None) -> bool:
-    """Wait for an item in the queue. Return False on timeout; None waits forever."""
+    """Wait for the signal. Return False on timeout; None waits forever."""
     try:
         wakeup.get(timeout=None if seconds is None else max(0.0, seconds))
     except Empty:

@@ -107,3 +107,12 @@ def test_ending_a_child_wakes_its_waiters() -> None:
     woken.get(timeout=1)
     part.add_wakeup(woken)
     woken.get(timeout=1)
+
+
+def test_a_wait_ends_even_if_its_time_is_up_before_it_begins() -> None:
+    """A busy machine can hold a thread up for longer than any short wait."""
+    ctx = Context()
+    waiter = threading.Thread(target=lambda: [ctx.wait(1e-7) for _ in range(2000)], daemon=True)
+    waiter.start()
+    waiter.join(30)
+    assert not waiter.is_alive()
