@@ -10,7 +10,9 @@ from textual import events
 from textual.widgets import Input
 
 from preflight.project.inventory.loader import find_project
+from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
+from preflight_tui.console.actions.store_sudo import SudoStore
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.health import check_health
 from preflight_tui.console.screens.sudo import SudoDialog
@@ -104,6 +106,17 @@ async def test_a_new_password_never_overwrites_the_refused_secret(servers, proje
     assert old
     assert {path: path.read_bytes() for path in old} == old
     assert files_with_password(project) == []
+
+
+async def test_the_last_toast_names_every_machine_that_has_accepted_the_password(project):
+    hosts = "".join(f"    - name: {name}\n      address: 127.0.0.1\n" for name in ("one", "two"))
+    (project / "preflight.yml").write_text(f"project: museum\ninventory:\n  hosts:\n{hosts}")
+    async with open_app(ConsoleApp()) as ui:
+        store = SudoStore(ui.app, ui.app.jobs.run_command)
+        store.add(project, "one", SudoAnswer(password=PASSWORD))
+        await ui.sees("password of one is stored")
+        store.add(project, "two", SudoAnswer(password=PASSWORD))
+        await ui.sees("password of one, two is stored")
 
 
 async def test_a_review_stays_valid_when_its_check_stores_the_password(servers, project):

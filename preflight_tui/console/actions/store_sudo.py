@@ -60,6 +60,7 @@ class SudoStore:
         self._run_command = run_command
         self._pending: dict[tuple[Path, SudoAnswer], list[str]] = {}
         self._references: dict[tuple[Path, str], str] = {}  # by project and password
+        self._stored: dict[tuple[Path, SudoAnswer], set[str]] = {}
         self._is_storing = False
         self._news: list[str] = []
 
@@ -70,11 +71,14 @@ class SudoStore:
             self._app.run_worker(self._store_pending, group="sudo")
 
     async def _store_pending(self) -> None:
-        stored: list[str] = []
+        """Name all machines that have the password so far, since a toast replaces the last one."""
+        stored = set[str]()
         try:
             while self._pending:
                 (run_folder, answer), targets = self._pending.popitem()
-                stored += await self._store(find_project(run_folder).folder, targets, answer)
+                so_far = self._stored.setdefault((run_folder, answer), set())
+                so_far.update(await self._store(find_project(run_folder).folder, targets, answer))
+                stored |= so_far
         except (ConfigError, PreflightError, OSError) as exc:
             self._pending.clear()
             self._news.append(f"The password was not stored: {one_line(str(exc))}")
