@@ -4,8 +4,7 @@ One OpenSSH server on loopback plays all targets, and shares the controller's co
 on ``PATH`` and in ``PREFLIGHT_BENCH_BIN``; Preflight 1.0 must be named ``preflight-go``. Build it
 with ``go build -o preflight-go .`` in commit dfa657e of github.com/bluecadet/preflight. ``Job``
 describes the workloads. Each tool runs once first to compile its bytecode. Processes and CPU time
-of the targets are counted only as root. The goals are for 50 targets on an idle machine. The tool
-``replay`` sends our commands without the engine, so no tuning of the controller can beat it.
+of the targets are counted only as root. The goals are for 50 targets on an idle machine.
 
 CPU time and memory are those of all the controller's processes. Memory is the sum of their RSS, so
 pages that workers share count several times. ``busiest`` is the CPU time of the busiest process:
@@ -44,7 +43,7 @@ from tests.support.bench_peers import (  # noqa: E402  # after the path
     peers,
     with_processes,
 )
-from tests.support.bench_run import LIMIT_S, Cost, DelayedLink, Usage, measure, run  # noqa: E402
+from tests.support.bench_run import LIMIT_S, Cost, DelayedLink, Usage, run  # noqa: E402
 from tests.support.sshd import Sshd, sshd, sshd_skip_reason  # noqa: E402
 
 # The speed-up to reach over each peer on 50 targets, by workload, round trip in ms and apply.
@@ -101,23 +100,6 @@ def new_job(server: Sshd, port: int, count: int, workload: str) -> Generator[Job
     with tempfile.TemporaryDirectory() as root, tempfile.TemporaryDirectory() as folder:
         os.chmod(root, 0o777)  # the server uses another account
         yield Job(server, port, count, workload, Path(root), Path(folder))
-
-
-def replay(server: Sshd, recordings: Path) -> Peer:
-    """Record our first and second apply of ``mixed``, and return a tool that only repeats them."""
-    script = [sys.executable, "-m", "tests.support.bench_replay"]
-    with new_job(server, server.port, 1, "mixed") as recorded:
-        for phase in ("first", "second"):
-            _, _, _, *args = peers()[0].command(recorded)
-            command = [*script, "record", str(recordings / phase), *args]
-            measure("recording", command, recorded.folder, {})
-
-    def play(job: Job) -> list[str]:
-        file = recordings / ("second" if any(job.root.iterdir()) else "first")
-        values = file, recorded.root, job.root, job.port, server.me, server.key_file, job.count
-        return [*script, "play", *map(str, values)]
-
-    return Peer("replay", play, {}, ("mixed",))
 
 
 def apply(tool: Peer, job: Job, line: DelayedLink | None) -> Result | None:
@@ -269,17 +251,10 @@ def main() -> None:
     tools += map(with_processes, args.processes)
     tools += [other_version(args.beside)] if args.beside else []
     phases = ["first"] if args.first_only else ["first", "second"]
-    replays = "mixed" in args.workloads and (not args.only or "replay" in args.only)
     # A thousand targets on a busy machine must not become a thousand processes at once.
     crowd = ["MaxStartups 500:30:1000"] if args.many is None else []
-    with (
-        sshd(*crowd) as server,
-        tempfile.TemporaryDirectory() as byte_code,
-        tempfile.TemporaryDirectory() as recordings,
-    ):
+    with sshd(*crowd) as server, tempfile.TemporaryDirectory() as byte_code:
         os.environ["PYTHONPYCACHEPREFIX"] = byte_code
-        if args.many is None and replays:
-            tools.append(replay(server, Path(recordings)))
         for tool in tools if args.many is None else tools[:1]:  # compile the bytecode
             with new_job(server, server.port, 1, tool.workloads[0]) as job:
                 run(tool, job)
