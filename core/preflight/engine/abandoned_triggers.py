@@ -9,6 +9,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, read_state, read_target_name
+from preflight.run.state.model import PlaybookState
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -34,7 +35,7 @@ def abandoned_triggers(
             if is_known and (playbook == current or (root / playbook).exists()):
                 continue
             with suppress(ConfigError):  # `state show` reports damaged files
-                if due := read_state(path, read_target_name(path), digests).due:
+                if due := _due_handlers(read_state(path, read_target_name(path), digests)):
                     missing = f"playbook {playbook}" if is_known else "that target"
                     yield (
                         Warn.ON_CHANGE_NOT_RUN.saying(
@@ -43,3 +44,8 @@ def abandoned_triggers(
                             f"{path}"
                         )
                     )
+
+
+def _due_handlers(state: PlaybookState) -> list[str]:
+    waiting = {each.handler for each in state.pending_triggers() if not state.is_switched_off(each)}
+    return [handler for handler in state.due if handler in waiting]

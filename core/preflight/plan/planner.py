@@ -113,7 +113,7 @@ def plan(
             health_of_apply=checks if with_tasks else [],
             skipped_by_tag=skipped,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
-            needs_facts=_tasks_use_facts(running, playbook.plugins)
+            needs_facts=_tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
             or _spares_by_facts(running, tasks),
             own_facts=project.facts,
             has_become=playbook.has_become,
@@ -150,6 +150,21 @@ def _is_selected(task: TaskSpec, tags: Sequence[str], skip_tags: Sequence[str]) 
     return set(task.tags).isdisjoint(skip_tags) and not (tags and set(task.tags).isdisjoint(tags))
 
 
+def _evaluated(tasks: Sequence[TaskSpec], skipped: frozenset[str]) -> list[TaskSpec]:
+    """Return the tasks that run, and the conditions of the handlers that tags leave out.
+
+    Those conditions decide whether the run warns that the handler is due.
+    """
+    conditional_handlers = (
+        replace(task, name="", params={}, become=None)
+        for task in tasks
+        if task.key in skipped
+        and task.on_change
+        and any(step.when is not None for step in (task, *task.actions))
+    )
+    return [*(task for task in tasks if task.key not in skipped), *conditional_handlers]
+
+
 def _tasks_use_facts(tasks: Sequence[TaskSpec], plugin_configs: object) -> bool:
     """Return whether any task may use facts. Template files are assumed to."""
     texts, conditions = _texts_and_conditions(tasks, plugin_configs)
@@ -159,7 +174,7 @@ def _tasks_use_facts(tasks: Sequence[TaskSpec], plugin_configs: object) -> bool:
 
 def _texts_with_ansible_names(plan: TargetPlan, plugin_configs: object) -> str:
     """Return the templates and conditions that may read Ansible's facts, as one text."""
-    tasks = [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
+    tasks = _evaluated(plan.all_tasks, plan.skipped_by_tag)
     if any(task.module in ("sync", "archive") for task in tasks):  # see _spares_by_facts
         tasks += [task for task in plan.all_tasks if task.module == "file" and task.action is None]
     texts, conditions = _texts_and_conditions(tasks, plugin_configs)

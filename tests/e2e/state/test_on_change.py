@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
 
 from tests.support.command import preflight
+from tests.support.site import Site, sh
 
 ACTION = """\
 inputs: {log: {type: path}}
@@ -119,3 +121,56 @@ def test_plan_shows_on_change_and_validate_rejects_unknown_names(site: Path) -> 
     assert refused.code == 2
     assert "site.yml:10:17" in refused.err
     assert "unknown task 'cont'; did you mean 'conf'?" in refused.err
+
+
+CONFIGURE = {"name": "conf", "file": {"dest": "conf", "content": "{{ word | default('hi') }}"}}
+RESTART = sh("echo restarted >>log") | {"name": "restart", "on_change": "conf", "tags": "late"}
+NOT_RUN = "on_change_not_run"
+
+
+def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_path: Path) -> None:
+    site = Site(tmp_path)
+    site.write("actions/again/action.yml", ACTION)
+    action = {"uses": "again", "with": {"log": "log"}, "on_change": "conf", "tags": "late"}
+    loop = {"for_each": [1, 2]}
+    handlers = {
+        "off-variable": RESTART | {"when": "not testing"},
+        "off-fact": RESTART | {"when": "facts.os.family == 'windows'"},
+        "off-ansible": RESTART | {"when": "ansible_system == 'Win32NT'"},
+        "off-action": action | {"when": "not testing"},
+        "off-items": RESTART | loop | {"when": "item > 2"},
+        "on-variable": RESTART | {"when": "testing"},
+        "on-fact": RESTART | {"when": "ansible_system is defined"},
+        "on-item": RESTART | loop | {"when": "item > 1"},
+        "on-result": RESTART | {"when": "probe is not skipped"},
+    }
+    probe = sh("true") | {"register": "probe", "tags": "late"}
+    tasks = [task | {"name": name} for name, task in handlers.items()]
+    site.playbook(CONFIGURE, probe, *tasks, vars={"testing": True})
+    for _ in range(2):
+        warned = re.findall(r"(\S+) is due, but", site.apply("--skip-tags", "late"))
+        assert set(warned) == {name for name in handlers if name.startswith("on-")}
+
+
+def test_waves_do_not_warn_of_a_handler_whose_condition_is_false(tmp_path: Path) -> None:
+    site = Site(tmp_path)
+    site.playbook(CONFIGURE, RESTART | {"when": "wanted"}, vars={"wanted": False})
+    options = ("--skip-tags", "late", "--waves", "1")
+    assert NOT_RUN not in site.apply(*options)
+    assert "soak may not test" in site.apply(*options, "-e", "wanted=true")
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_handler_that_is_gone_is_reported_unless_its_condition_was_false(
+    tmp_path: Path, is_lost: bool
+) -> None:
+    site = Site(tmp_path)
+    site.playbook(CONFIGURE, RESTART | {"when": "wanted"}, vars={"wanted": False})
+    site.apply()
+    if is_lost:
+        site.apply("-e", "wanted=true", "-e", "word=ho", "--skip-tags", "late")
+    site.playbook(CONFIGURE)
+    (tmp_path / "site.yml").rename(tmp_path / "new.yml")
+    assert (NOT_RUN in site.run("apply", "new.yml")) == is_lost
+    (tmp_path / "new.yml").rename(tmp_path / "site.yml")
+    assert (NOT_RUN in site.apply()) == is_lost

@@ -202,7 +202,7 @@ class StateMerger:
                 triggers.add(trigger)
             elif released := self._handlers.released(trigger, state):
                 triggers.update(each for each in released if not self._is_done(each, state.target))
-            else:
+            elif not state.is_switched_off(trigger):
                 warnings.append(
                     Warn.ON_CHANGE_NOT_RUN.saying(
                         f"on_change task {trigger.name!r} was due on {state.target} but is no "

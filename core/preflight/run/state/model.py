@@ -80,7 +80,7 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``due`` lists
     the keys of the ``on_change`` tasks that still have to run as a whole, and ``triggers`` explains
     why. ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
-    ``skipped`` holds the loops and the tasks that read results, if ``when`` skipped them last time.
+    ``skipped`` holds the loops, handlers and tasks that read results, if ``when`` last skipped them.
     """
 
     version: int
@@ -95,6 +95,13 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     def pending_triggers(self) -> list[Trigger]:
         """Return the triggers, deriving them from ``due`` for files written by version 0.1."""
         return self.triggers or [Trigger(handler=key, name=key) for key in self.due]
+
+    def is_switched_off(self, trigger: Trigger) -> bool:
+        """Return whether ``when`` has skipped the trigger's handler since its cause last ran."""
+        skip, cause = self.skipped.get(trigger.handler), self.tasks.get(trigger.cause)
+        if skip is None or cause is None or trigger.owner:  # a run that died may have renewed it
+            return False
+        return skip.at >= cause.at
 
     def with_triggers(self, triggers: Collection[Trigger]) -> PlaybookState:
         due = {trigger.handler for trigger in triggers if not trigger.due_items}

@@ -334,7 +334,8 @@ class StateRecorder:
             self._unsaved[event.target] = None
         elif event.reason == Reason.WHEN_FALSE:
             task = self._tasks[event.task]
-            if task.reads or task.for_each is not None:  # state diff decides the others itself
+            # The state diff decides the other tasks itself.
+            if task.reads or task.on_change or task.for_each is not None:
                 progress.skipped[event.task] = _task_state(event, None, read_only=read_only)
         if event.status != "skipped" or partial is None:  # else only the mark holds its paths
             progress.in_progress.discard(event.task)

@@ -101,8 +101,7 @@ class TaskPass:
         path = f"{self._name}/{spec.key}"
         request = self.context.control.request_for(path)
         if spec.key in self._plan.skipped_by_tag:
-            is_due = bool(spec.on_change) and not self.outcomes.is_untriggered(spec)
-            if is_due and not self.context.dry_run:
+            if not self.context.dry_run and self._would_run_without_tags(task_run, spec):
                 self._warn(
                     spec,
                     Warn.ON_CHANGE_NOT_RUN.saying(
@@ -115,6 +114,14 @@ class TaskPass:
         if (skip_reason := self.outcomes.skip_reason(spec)) is None:
             return None
         return task_run.skip(*skip_reason)
+
+    def _would_run_without_tags(self, task_run: TaskRun, spec: TaskSpec) -> bool:
+        """Return whether this is a triggered handler whose conditions may hold."""
+        if not spec.on_change or self.outcomes.is_untriggered(spec):
+            return False
+        # A condition may be false only because the tags have also left out a result that it reads.
+        lacks_results = not self._plan.skipped_by_tag.isdisjoint(spec.reads)
+        return lacks_results or not task_run.is_switched_off()
 
     def _half_applied(self, spec: TaskSpec) -> PartialApply | None:
         """Return how far an earlier run got, as the state or else the retried run has it."""

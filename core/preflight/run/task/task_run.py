@@ -185,6 +185,13 @@ class TaskRun:
             return self._is_enabled()
         return False
 
+    def is_switched_off(self) -> bool:
+        """Return whether the conditions are known to be false, in a loop for every item."""
+        items = self._inputs.items
+        with suppress(PreflightError):
+            return not (self._is_enabled() and any(map(items.is_enabled, items.indexes)))
+        return False
+
     @property
     def is_empty_loop(self) -> bool:
         has_run = self._reporter is not None
