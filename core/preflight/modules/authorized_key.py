@@ -178,9 +178,14 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         params = bind(args, AuthorizedKeyParams)
         if params.ensure == "absent":
             params = msgspec.structs.replace(params, exclusive=False)
-        if params.key is not None:
+        if params.key == [] and params.exclusive:
+            raise invalid("key is empty, so exclusive would remove every key: list at least one")
+        if params.key not in (None, []):
             _desired_keys(params)
         return params
+
+    def lists_nothing(self, params: AuthorizedKeyParams) -> bool:
+        return params.key == []
 
     async def load(self, args: Args, ctx: TaskContext) -> AuthorizedKeyParams:
         """Validate the params, and replace ``src`` with its keys."""
@@ -199,6 +204,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         """Check, and warn about what would keep the keys from working."""
         result = await super().check(args, ctx)
         params, state = await self.load(args, ctx), cast("KeyFile", result.state)
+        if self.lists_nothing(params):
+            return result
         _expect_compatible_items(params, state, ctx)
         if params.ensure == "present":
             for key in _desired_keys(params):

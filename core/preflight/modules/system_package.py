@@ -129,10 +129,8 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    packages: Annotated[
-        list[_Name | Package], Meta(min_length=1, description="a non-empty list")
-    ] = []
-    """The packages. Each is a name, or a map of the fields below."""
+    packages: list[_Name | Package] = []
+    """The packages. Each is a name, or a map of the fields below. The list may be empty."""
     src: ControllerPath | None = None
     """A .deb or .rpm file on the controller. It is installed with its dependencies, unless that
     exact version is already installed. """
@@ -178,6 +176,9 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
 
     def bind(self, args: Args) -> SystemPackageParams:
         return bind_packages(args)
+
+    def lists_nothing(self, params: SystemPackageParams) -> bool:
+        return not (params.packages or params.upgrade or params.autoremove)
 
     async def load(self, args: Args, ctx: TaskContext) -> SystemPackageParams:
         """Return the params, with the name and version of a package file as ``packages``."""
@@ -502,7 +503,7 @@ def bind_packages(args: Args) -> SystemPackageParams:
     """Validate the params, rejecting duplicate names and malformed versions."""
     params = bind(args, SystemPackageParams)
     modes = sum(map(bool, (params.packages, params.src, params.remote_src, params.upgrade)))
-    if not modes and not args.keys() & {"upgrade", "autoremove"}:
+    if not modes and not args.keys() & {"packages", "upgrade", "autoremove"}:
         raise invalid("'packages' is missing: set it, or src, remote_src, upgrade or autoremove")
     if modes > 1:
         raise invalid("set exactly one of packages, src, remote_src and upgrade")

@@ -249,6 +249,8 @@ def _explain(
             yield Violation(
                 path, f"must be one of {expected}, got {_describe_value(instance)}{hint}"
             )
+        case "minItems" if instance == []:
+            yield Violation(path, "is an empty list: add an entry, or remove the key")
         case "anyOf" if inner := _matching_branch_errors(error):
             for entry in inner:
                 yield from _explain(entry, extra_keys, templates)

@@ -33,6 +33,7 @@ P = TypeVar("P")
 S = TypeVar("S")
 
 REBOOT_NOTE = "a restart is required to complete the change"
+_NOTHING_LISTED = "nothing is listed, so there is nothing to do"
 _MAX_INLINE_CHARS = 80
 _ESTIMATE_S = 60.0
 
@@ -105,6 +106,10 @@ class StateModule(ABC, Generic[P, S]):
         """Return the desired state. Override this to read files on the controller."""
         return self.bind(args)
 
+    def lists_nothing(self, _params: P, /) -> bool:
+        """Return whether the task's only work is an empty list, so it need not see the target."""
+        return False
+
     def resources(self, params: P, _state: S, /) -> Sequence[Resource]:
         """Return the resources to lock during a change and to order loop items by."""
         return [("object", self.title(params).casefold())]
@@ -150,6 +155,8 @@ class StateModule(ABC, Generic[P, S]):
         return await self.check_loaded(await self.load(args, ctx), ctx)
 
     async def check_loaded(self, params: P, ctx: TaskContext) -> CheckResult:
+        if self.lists_nothing(params):
+            return CheckResult(needs_change=False, message=_NOTHING_LISTED)
         state = await self.inspect(params, ctx)
         try:
             diff = self.diff(params, state)
@@ -199,6 +206,8 @@ class StateModule(ABC, Generic[P, S]):
         return await self.apply_loaded(await self.load(args, ctx), ctx)
 
     async def apply_loaded(self, params: P, ctx: TaskContext) -> ApplyResult:
+        if self.lists_nothing(params):
+            return ApplyResult(message=_NOTHING_LISTED, changed=False)
         title = self.title(params)
         state = cast("S | None", ctx.checked_state)
         if state is None:

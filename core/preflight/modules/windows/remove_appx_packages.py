@@ -111,6 +111,9 @@ class _RemovalResult(msgspec.Struct, frozen=True, kw_only=True):
 class RemoveAppxPackagesModule(ScriptedModule[RemoveAppxPackagesParams, InstalledApps]):
     """Retries as SYSTEM, because Windows may refuse ``-AllUsers`` in a remote session."""
 
+    def lists_nothing(self, params: RemoveAppxPackagesParams) -> bool:
+        return not params.packages
+
     async def change(
         self, _params: RemoveAppxPackagesParams, _state: InstalledApps, diff: Diff, ctx: TaskContext
     ) -> Applied[InstalledApps]:

@@ -34,7 +34,8 @@ async def test_adds_updates_and_removes_keys(bench, tmp_path):
 @pytest.mark.parametrize(
     ("key", "message"),
     [
-        ([], "no key"),
+        ([], "exclusive would remove every key"),
+        ("", "no key"),
         (ANNA[:72], "not a complete"),
         ("anna.pub", "use src"),
         ("BEGIN PRIVATE KEY", "private key"),

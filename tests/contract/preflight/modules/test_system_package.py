@@ -482,7 +482,6 @@ async def test_requires_apt_or_dnf(
     ("args", "message"),
     [
         ({}, "'packages' is missing"),
-        ({"packages": []}, "must be a non-empty list"),
         ({"packages": ["vim=1"]}, "packages/0 must be a package name"),
         ({"packages": ["a", {"name": "a"}]}, "listed twice"),
         ({"packages": [{"name": "a-"}]}, "must be a package name"),

@@ -34,6 +34,9 @@ class InstallerModule(StateModule[list[P], S]):
     async def run_installer(self, package: P, state: S, ctx: TaskContext, /) -> bool:
         """Install or remove one package, and return whether that needs a restart."""
 
+    def lists_nothing(self, packages: list[P]) -> bool:
+        return not packages
+
     def title(self, _packages: list[P]) -> str:
         return "the package list"
 
