@@ -185,3 +185,14 @@ def test_mistakes_are_explained(site):
     site.playbook(*mistakes.values())
     output = site.run("validate", "site.yml", code=2)
     assert [message for message in mistakes if message not in output] == []
+
+
+@pytest.mark.parametrize("loop", [{}, {"for_each": [1, 2]}])
+def test_check_advises_read_only_for_a_command_that_never_reports_a_change(site, loop):
+    advice = "write 'read_only: true' instead"
+    probe = {"shell": {"cmd": "uname"}, **loop}
+    site.playbook(probe | {"changed_when": False})
+    assert advice in " ".join(site.run("check", "site.yml", "--save", "seen.json").split())
+    assert advice not in site.run("apply", "--reviewed", "seen.json")
+    site.playbook(probe, probe | {"changed_when": "result.rc == 1"}, probe | {"read_only": True})
+    assert "read_only" not in site.run("check", "site.yml")

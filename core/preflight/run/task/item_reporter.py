@@ -79,7 +79,8 @@ class SingleReporter:
     def checked(self, result: ItemResult) -> None:
         self._note_check(result)
         if result.needs_change:
-            self._status, self._message = "changed", result.message or "would change"
+            self._status = "changed"
+            self._message = self._report.predicted_change(result.message or "would change")
             self._report.unapplied |= touches_of(result.changes)
         elif result.cannot_tell:
             self._status = "skipped"

@@ -72,7 +72,8 @@ class LoopReporter:
             self._fail(index, result.failure, provisional=result.provisional)
         elif result.needs_change:
             self._report.unapplied |= touches_of(changes)
-            self._finish_item(index, "changed", message=result.message, changes=changes)
+            message = self._report.predicted_change(result.message)
+            self._finish_item(index, "changed", message=message, changes=changes)
         elif result.cannot_tell:
             self._skip_undecided(result)
         else:

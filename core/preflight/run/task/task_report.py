@@ -22,6 +22,10 @@ from preflight.run.review.task_review import TaskReview
 from preflight.run.task.output import TaskOutputBuffer
 from preflight.run.task.results import TaskResults
 
+_READ_ONLY_ADVICE = (
+    "check ignores changed_when: if this only reads, write 'read_only: true' instead"
+)
+
 
 class TaskReport:
     """The reported state of one task.
@@ -154,6 +158,15 @@ class TaskReport:
         """Mask credentials in a message that quotes a command. A review has hashed it whole."""
         is_command = self._inputs.module.is_command
         return without_credentials(message) if is_command and self._context.dry_run else message
+
+    def predicted_change(self, message: str) -> str:
+        """Explain a change that a dry run predicts although ``changed_when`` is false.
+
+        A review has hashed the check's own message by now, so this changes no fingerprint.
+        """
+        if self._context.dry_run and self._spec.changed_when is False:
+            return f"{message}; {_READ_ONLY_ADVICE}"
+        return message
 
     def refused(self, refusal: PreflightError) -> Status:
         """Skip a task that was not approved, and fail one that differs from the review."""
