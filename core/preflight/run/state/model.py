@@ -80,7 +80,7 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``due`` lists
     the keys of the ``on_change`` tasks that still have to run as a whole, and ``triggers`` explains
     why. ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
-    ``skipped`` holds the loops, handlers and tasks that read results, if ``when`` last skipped them.
+    ``skipped`` holds the loops, handlers and readers of results that ``when`` skipped last time.
     """
 
     version: int
