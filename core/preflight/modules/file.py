@@ -719,6 +719,8 @@ BUILTIN = Builtin(
             "use the module 'directory', as in {path: /srv/films}; for the folder's contents, run "
             "chown -R or chmod -R with 'shell'"
         ),
+        "mode=preserve": "write the source's mode, such as `mode: '0600'`; without a mode, a new "
+        "file gets 0644, or 0755 if its source is executable",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
         "force": "write 'create_only: true' for force: false",
     },

@@ -276,5 +276,7 @@ BUILTIN = Builtin(
         "localport": "write `ports: 80`",
         "from_ip remoteip": "write `remote_addresses: 192.0.2.0/24`",
         "rule": "write `action: allow`, or block",
+        "rule=limit action=limit": "a rule here has no rate limit: write `action: allow` to do "
+        "without one, or run ufw limit with 'shell'",
     },
 )

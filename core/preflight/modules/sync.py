@@ -425,5 +425,9 @@ BUILTIN = Builtin(
     creates_files=True,
     elevation=in_protected_folder("dest"),
     ansible={"copy robocopy synchronize": "{src: films, dest: /srv/films}"},
+    param_hints={
+        "mode=preserve": "remove it, and a new file gets 0644, or 0755 if its source is "
+        "executable; for private files, write `mode: '0600'`",
+    },
     trial=_trial,
 )

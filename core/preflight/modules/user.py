@@ -606,6 +606,10 @@ BUILTIN = Builtin(
         "groups_action": "remove it for add; for replace, the default, write `only_groups: true`; "
         "for remove, write that too, and list the groups to keep",
         "user_cannot_change_password": "run net.exe user NAME /passwordchg:no with 'shell'",
+        "update_password": "remove it: the password is set whenever it differs",
+        "update_password=on_create": "the password is set whenever it differs; to set it only "
+        "once, create the account in a task of its own, and name that in the 'on_change' of the "
+        "task with the password",
         "password_lock": "write 'password_hash: \"!\"'",
         "remove": "write `{ensure: absent, remove_home: true}`",
     },

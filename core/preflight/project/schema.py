@@ -326,6 +326,9 @@ def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
 
 
 def _wrong_type(schema: dict[str, object], instance: object, templates: bool, key: object) -> str:
+    if key == "remote_src" and isinstance(instance, bool):
+        fix = "move the path from src to here; for a URL, use 'download' first"
+        return f"must be a path on the target, not yes or no; {fix if instance else 'remove it'}"
     branches = cast("list[dict[str, object]]", schema.get("anyOf", [schema]))
     branches = [option for option in branches if option.get("type") != "null"] or branches
     kinds = [str(branch.get("type", "")) for branch in branches]
@@ -367,8 +370,6 @@ def _type_hint(
 ) -> str:
     if not templates and is_lone_template(instance):
         return "; templates are not allowed here"
-    if key == "remote_src" and isinstance(instance, bool):
-        return "; move the path from src to here" if instance else "; remove it"
     if kinds == ["string"] and list(as_dict(instance).values()) == [None]:
         return "; put text with { } in quotes"
     if "boolean" in kinds and str(instance).lower() in _YAML_BOOLEANS:

@@ -87,9 +87,10 @@ MODULE_HINTS = by_name(
         ),
         "sysctl": "copy the recipe that 'preflight help sysctl' shows",
         "ufw": (
-            "that is only for rules: for state: enabled, write "
+            "that is only for rules that allow or block: for state: enabled, write "
             "`shell: {cmd: ufw, args: [--force, enable]}`; the args are [reload] for "
-            "state: reloaded, and [default, deny, incoming] for policy: deny"
+            "state: reloaded, [default, deny, incoming] for policy: deny, and [limit, 22/tcp] for "
+            "rule: limit"
         ),
         "user": _OTHER_GROUPS,
         "wait_for_connection": f"remove it: 'reboot' waits itself{Advice.WAIT_FOR_TARGETS}",

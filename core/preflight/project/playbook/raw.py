@@ -25,6 +25,7 @@ from preflight.project.templating.inputs import Input
 from preflight.project.warning_names import unknown_warning
 
 _KEY_HINTS = KEYWORD_HINTS | {
+    "environment": "only commands take variables: set the param 'env' of shell or powershell",
     "facts": "define custom facts in preflight.yml",
     "health": "only a playbook has health checks: list them beside its 'tasks'",
     "inputs": "only actions have inputs: create actions/NAME/action.yml and call it with 'uses'",
@@ -186,6 +187,10 @@ def _param_errors(params: object, builtin: ModuleSyntax, params_key: str) -> lis
     errors = violations(params, builtin.params, templates=True)
     if not errors:
         return []
+    if params is None and (example := by_name(builtin.ansible).get(params_key)):
+        return [Violation((), f"must be a map, got no value; write its params, as in {example}")]
+    if (flag := as_dict(params).get("remote_src")) in ("yes", "no"):  # Ansible's booleans
+        return _param_errors(as_dict(params) | {"remote_src": flag == "yes"}, builtin, params_key)
     if isinstance(params, str) and (builtin.is_command or "=" in params):
         form = "{script: …}" if builtin.is_command else "{key: value} instead of key=value"
         return [Violation(error.path, f"{error.message}; write {form}") for error in errors]

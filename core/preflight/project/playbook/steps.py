@@ -13,6 +13,7 @@ import msgspec
 from preflight.errors import Problem
 from preflight.project.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
 from preflight.project.parsing.source import Source
+from preflight.project.playbook.ansible import module_hint
 from preflight.project.playbook.model import Builtins, TaskSpec
 from preflight.project.playbook.raw import (
     TASK_KEYS,
@@ -105,7 +106,7 @@ class StepReader:
         }
 
     def _step(self, base: KeyPath, raw: dict[str, object]) -> Step:
-        inline = [key for key in raw if key in self._builtins]
+        inline = self._module_keys(raw)
         fields = {key: value for key, value in raw.items() if key not in inline}
         params_key = inline[0] if inline else "params"
         builtin = self._builtins.get(inline[0] if inline else as_str(fields.get("module")))
@@ -174,6 +175,19 @@ class StepReader:
         arguments = parsed.arguments or (spec.params if uses else {})  # 'params' instead of 'with'
         return Step(spec, become, uses, arguments, self._source, base)
 
+    def _module_keys(self, raw: dict[str, object]) -> list[str]:
+        """Return the keys that name a built-in module.
+
+        Beside another module or an action, ``environment`` is Ansible's keyword instead.
+        """
+        keys = [key for key in raw if key in self._builtins]
+        if "environment" in keys and any(
+            key in ("uses", "module", *keys) or module_hint(key, self._builtins)
+            for key in raw.keys() - {"environment"}
+        ):
+            keys.remove("environment")
+        return keys
+
     def _module(self, base: KeyPath, raw: dict[str, object], inline: list[str]) -> str:
         message, path = "", base
         if "uses" in raw:
@@ -191,9 +205,6 @@ class StepReader:
                 message = "'uses' is empty: specify an action"
         elif "module" in raw and inline:
             message = f"has both 'module' and {inline[0]!r}: a task has one module"
-        elif len(inline) > 1 and "environment" in inline:
-            message = "a task has no 'environment': set the param 'env' of shell or powershell"
-            path = (*base, "environment")
         elif len(inline) > 1:
             message = f"has several modules ({', '.join(inline)}): use a separate task for each"
         elif inline and "params" in raw:
