@@ -52,7 +52,7 @@ def observe(folder, output_of, edit_review=lambda path: None):
 
 
 def comparable(event, expected):
-    """Leave out what is new: fields, a fingerprint's second half, and a diff on top of another.
+    """Leave out what is new: fields, advice, a fingerprint's second half, a diff on top of another.
 
     The second halves of the release are compared by applying them.
     """
@@ -62,6 +62,8 @@ def comparable(event, expected):
             key: {field: value for field, value in task.items() if field != "read_only"}
             for key, task in found["tasks"].items()
         }
+    if "message" in found:
+        found["message"] = found["message"].partition("; check ignores changed_when")[0]
     if "difference" in found:
         found["difference"] = found["difference"].split(".")[:2]
     if (found.get("type"), found.get("task"), found.get("index")) == ("item_finished", "lines", 1):
