@@ -177,9 +177,6 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
     def bind(self, args: Args) -> SystemPackageParams:
         return bind_packages(args)
 
-    def lists_nothing(self, params: SystemPackageParams) -> bool:
-        return not (params.packages or params.upgrade or params.autoremove)
-
     async def load(self, args: Args, ctx: TaskContext) -> SystemPackageParams:
         """Return the params, with the name and version of a package file as ``packages``."""
         params = self.bind(args)

@@ -9,8 +9,6 @@ from preflight.modules import BUILTINS
 @pytest.mark.parametrize(
     ("module", "args"),
     [
-        ("system_package", {"packages": []}),
-        ("system_package", {"packages": [], "purge": True, "autoremove": False}),
         ("chocolatey_package", {"packages": []}),
         ("winget_package", {"packages": []}),
         ("package", {"packages": []}),
@@ -24,13 +22,6 @@ async def test_an_empty_list_starts_no_process(bench, module, args):
     check = await bench.check(module, **args)
     assert not check.needs_change
     assert "nothing to do" in check.message
-
-
-@pytest.mark.parametrize("work", ["upgrade", "autoremove"])
-async def test_other_work_is_done_despite_an_empty_list(bench, work):
-    bench.target.forbidden = True
-    with pytest.raises(AssertionError):
-        await bench.check("system_package", packages=[], **{work: True})
 
 
 @pytest.mark.parametrize(

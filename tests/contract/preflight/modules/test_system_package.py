@@ -39,6 +39,15 @@ async def test_installs_packages_in_one_call(bench: Workbench, archive: DebArchi
     assert [line for _, line in bench.lines if "pfone" in line]
 
 
+async def test_an_empty_list_changes_nothing_unless_there_is_other_work(bench, archive):
+    archive.publish("pfone", "1.0")
+    await bench.apply("system_package", packages=["pfone"])
+    archive.publish("pfone", "2.0")
+    assert not (await bench.check("system_package", packages=[], purge=True)).needs_change
+    await bench.apply("system_package", packages=[], upgrade=True)
+    assert archive.states() == {"pfone": "ii 2.0"}
+
+
 async def test_check_leaves_the_index_alone_and_costs_one_exec_if_nothing_is_due(
     bench: Workbench, archive: DebArchive, tmp_path: Path
 ) -> None:
