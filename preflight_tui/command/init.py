@@ -44,7 +44,7 @@ warnings:
   never_tag: error
   newer_commit: error
   secret_as_text: error
-  # For these two, sync leaves a colleague's Git-ignored files alone, and does the rest.
+  # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
   older_version: error
   others_files_deleted: error
 

@@ -1,8 +1,15 @@
 """The ``file`` and ``file_line`` modules on Windows."""
 
+import subprocess
+
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.events.warning_gate import WarningGate
+from preflight.interfaces.transfers import Transfers
+from preflight.sources.sync_memory import SyncMemory
+from preflight.warnings.policy import WarningPolicy
+from tests.support.folders import write_tree
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
@@ -15,6 +22,22 @@ async def test_creates_changes_and_removes_a_file(bench, tmp_path):
     assert await bench.converge("file", dest=dest, src="b.txt") == [f"{dest}: a -> b"]
     assert not (await bench.check("file", dest=dest)).needs_change
     assert await bench.converge("file", dest=dest, ensure="absent") == [f"{dest}: a file -> None"]
+
+
+async def test_older_version_is_held_back_by_the_note_of_a_sync(bench, machine, tmp_path):
+    gate = WarningGate()
+    gate.policy = WarningPolicy({"older_version": "error"})
+    machine.write(r"C:\Show\Intro.mp4", b"bob")
+    for name in "anna", "bob":
+        files = {".gitignore": b"*.mp4", "films/list": b"", "films/Intro.mp4": name.encode()}
+        subprocess.run(["git", "init", "-q", write_tree(tmp_path / name, files)], check=True)
+    bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / "anna")))
+    await bench.apply("sync", src="anna/films", dest=r"C:\Show")
+    bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / "bob")))
+    bench.change_context(warning_gate=gate)
+    check = await bench.check("file", src="bob/films/Intro.mp4", dest=r"C:\Show\Intro.mp4")
+    assert not check.needs_change
+    assert "your version is older" in check.message
 
 
 async def test_large_file_is_compared_by_hash(bench, machine):

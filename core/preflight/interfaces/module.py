@@ -205,6 +205,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     # The next two serve plugins. This one receives an item's index, message and data.
     on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None
     run_builtin: RunBuiltin = _no_builtins
+    is_for_plugin: bool = False  # a built-in module does a part of a plugin's work
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
     on_warning: Callable[[NamedWarning], None] | None = None  # if set, replaces their reporting

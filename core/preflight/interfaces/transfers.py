@@ -14,7 +14,7 @@ from typing import BinaryIO, NamedTuple, Protocol
 import msgspec
 
 from preflight.errors import Reason
-from preflight.interfaces.target import Become, KillReport, OnKill
+from preflight.interfaces.target import Become, KillReport, OnKill, Target
 from preflight.sources.sync_memory import SyncMemory
 from preflight.warnings import NamedWarning
 
@@ -85,6 +85,12 @@ class Savings(NamedTuple):
     uncertain_bytes: int
 
 
+class PendingNotes(Protocol):
+    """What the items of a task have to note on their target. It is written at the task's end."""
+
+    async def write(self, target: Target) -> list[NamedWarning]: ...
+
+
 class Transfers:
     """The transfer settings of a run, shared by all targets of a process.
 
@@ -103,6 +109,7 @@ class Transfers:
         memory: SyncMemory | None = None,
     ) -> None:
         self.memory = memory or SyncMemory()
+        self.pending_notes: dict[str, PendingNotes] = {}  # by target
         self.has_old_review = has_old_review
         self.checksum = checksum
         self.estimates = estimates

@@ -23,6 +23,9 @@ it is read again and the task goes on. A larger file, or one that keeps changing
 replaces nothing. So does any change in a [reviewed apply](../../guides/review.md), which sends only
 what you have reviewed.
 
+If Git ignores the `src`, a colleague may have applied a newer one. `file` then
+[warns, or holds yours back](../transfers.md#films-that-git-ignores), as `sync` does.
+
 ## Permissions
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
@@ -81,7 +84,7 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import PureWindowsPath
 from stat import S_IXUSR
-from typing import Literal
+from typing import Literal, cast
 
 import msgspec
 
@@ -272,6 +275,13 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
 
         return not is_named_by_others(self.path, ctx)
 
+    async def ignored_source(self, ctx: TaskContext) -> str:
+        """Return the path of a ``src`` that Git ignores, and whose versions are therefore noted."""
+        listed = self.content.listed if self.content else None
+        if listed is None or self.params.create_only or ctx.is_for_plugin:
+            return ""
+        return listed.path if await ctx.transfers.memory.ignores_file(listed.path) else ""
+
     @property
     def is_pointer(self) -> bool:
         return bool(self.params.src and self.content and is_lfs_pointer(self.content.data))
@@ -313,10 +323,25 @@ class FileModule(StateModule[DesiredFile, PathState]):
         result = await self.apply_loaded(file, checked)
         return msgspec.structs.replace(result, check=result.check or check)
 
+    async def apply_loaded(self, params: DesiredFile, ctx: TaskContext) -> ApplyResult:
+        """Make the change, and note the upload of a source that Git ignores."""
+        if not (source := await params.ignored_source(ctx)):
+            return await super().apply_loaded(params, ctx)
+        from preflight.modules.folders.single_files import Copy, SingleFiles
+
+        state = cast("PathState | None", ctx.checked_state) or await self.inspect(params, ctx)
+        checked = msgspec.structs.replace(ctx, checked_state=state)
+        result = await super().apply_loaded(params, checked)
+        if not state.is_held_back:
+            SingleFiles.of(ctx).add(Copy.of(source, (params.content or EMPTY).sha256, state, ctx))
+        return result
+
     async def inspect(self, file: DesiredFile, ctx: TaskContext) -> PathState:
         if file.content and file.content.can_resume:
-            return await reconnecting(partial(self.inspect_once, file), ctx)
-        return await self.inspect_once(file, ctx)
+            state = await reconnecting(partial(self.inspect_once, file), ctx)
+        else:
+            state = await self.inspect_once(file, ctx)
+        return await _compare_versions(file, state, ctx)
 
     @abstractmethod
     async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
@@ -333,6 +358,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         path, missing = file.path, state.kind == "missing"
         if file.params.ensure == "absent":
             return _diff_absent(path, state)
+        if state.is_held_back:
+            return Diff(message=f"{path} is left alone, because your version is older")
         file = file.resolved(state)
         if file.params.create_only and not missing:
             file = msgspec.structs.replace(file, content=None)
@@ -481,7 +508,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
 
     def diff(self, file: DesiredFile, state: PathState) -> Diff:
         diff = super().diff(file, state)
-        if not state.becomes_executable:
+        if state.is_held_back or not state.becomes_executable:
             return diff
         before, after = f"{state.mode:04o}", f"{executable_mode(state.mode):04o}"
         changes = diff.changes + changed(f"{file.path} (mode)", before, after)
@@ -592,6 +619,25 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
     if params.content is not None:
         return content_of(as_text(params.content).encode("utf-8", "surrogateescape"))
     return None
+
+
+async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContext) -> PathState:
+    """Hold back an older version of a Git-ignored source, or count one in place as applied."""
+    if file.content is None or state.kind not in ("file", "missing") or state.unreadable:
+        return state
+    is_in_place = file.content.sha256 == state.sha256
+    is_apply = ctx.is_first_check or not ctx.dry_run
+    matters = is_apply if is_in_place else not ctx.transfers.has_old_review
+    if not (matters and (source := await file.ignored_source(ctx))):
+        return state
+    from preflight.modules.folders.single_files import Copy, SingleFiles
+
+    copy, files = Copy.of(source, file.content.sha256, state, ctx), SingleFiles.of(ctx)
+    if is_in_place:
+        files.add(copy)
+        return state
+    is_held_back = await files.holds_back(copy, str(file.params.src), file.path, ctx)
+    return msgspec.structs.replace(state, is_held_back=is_held_back)
 
 
 def _render_template(name: str, data: bytes, ctx: TaskContext) -> bytes:

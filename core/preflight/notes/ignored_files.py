@@ -1,4 +1,4 @@
-"""The note on a synced folder: the versions that its Git-ignored files have, and have had.
+"""The note on a folder: the versions that its Git-ignored files have, and have had.
 
 It is kept with the other notes, because a player might pick up a file in its own folder.
 """
@@ -6,12 +6,14 @@ It is kept with the other notes, because a player might pick up a file in its ow
 from __future__ import annotations
 
 import hashlib
+import time
+from collections.abc import Mapping
 from typing import Literal
 
 import msgspec
 
 from preflight.interfaces.target import Target
-from preflight.notes.storage import read_file, write_file
+from preflight.notes.storage import write_file
 
 FORMER_VERSIONS = 10
 """How many replaced or removed versions of one file the note remembers."""
@@ -32,14 +34,35 @@ class History(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, 
     checkout: str = ""
     former: tuple[str, ...] = ()
     is_doubtful: bool = False  # nobody has seen that Git ignores it
+    since: int = 0  # the Unix time in ms at which that checkout first applied it anywhere, if known
+    is_single: bool = False  # it comes from a ``file`` task, and not from the source of a ``sync``
 
-    def then(self, version: str, checkout: str) -> History:
+    def then(self, version: str, checkout: str, since: int = 0) -> History:
         """Return the history after ``checkout`` has applied ``version``."""
         if version == self.version:
             return self
         known = (self.version, *self.former)
         former = tuple(each for each in known if each not in (version, UNKNOWN, REMOVED))
-        return History(version, checkout, former[:FORMER_VERSIONS], self.is_doubtful)
+        return History(
+            version, checkout, former[:FORMER_VERSIONS], self.is_doubtful, since, self.is_single
+        )
+
+    def is_undone_by(
+        self, version: str, checkout: str, applied: str | None, first_applied: Mapping[str, int]
+    ) -> bool:
+        """Return whether ``checkout`` would undo another's work by uploading ``version``.
+
+        It has last ``applied`` that version to this target. ``first_applied`` says when it first
+        applied each version to any target, which tells the age of one that was never here.
+        """
+        if applied == self.version or (checkout and checkout == self.checkout):
+            return False
+        if version in self.former:
+            return True
+        # A colleague may have brought the target a version that we had long before.
+        since = min(self.since, first_applied.get(self.version, self.since))
+        is_plausible = since <= now_ms()  # or else the colleague's clock is ahead
+        return is_plausible and first_applied.get(version, since) < since
 
 
 FolderNote = dict[str, History]
@@ -61,17 +84,12 @@ def version_of(sha256: str) -> str:
     return sha256[:12]
 
 
-async def read_folder_note(target: Target, folder: str) -> FolderNote | None:
-    """Return the note on a folder, or ``None`` if it is missing or cannot be read."""
-    text = await read_file(target, note_file_name(folder))
-    try:
-        return msgspec.json.decode(text, type=_Stored).files
-    except msgspec.DecodeError:
-        return None
+def now_ms() -> int:
+    return time.time_ns() // 1_000_000
 
 
 async def write_folder_note(target: Target, folder: str, note: FolderNote) -> bool:
-    """Replace the note on a folder, and return whether that worked."""
+    """Replace the note with one on all of the folder's files, and return whether that worked."""
     removed = [key for key, history in note.items() if history.version == REMOVED]
     forgotten = set(removed[:-REMOVED_FILES])
     files = {key: history for key, history in note.items() if key not in forgotten}

@@ -2,6 +2,7 @@
 
 Such a folder may be a build of many thousand files, so the note spends only four bytes on each.
 It has the same file name as the note of ``ignored_files.py``, and either form replaces the other.
+:class:`Stored` reads both.
 """
 
 from __future__ import annotations
@@ -62,12 +63,21 @@ class Latest(msgspec.Struct, frozen=True):
 
 
 class Stored(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """Has ``files`` in place of ``groups`` if Git had a part of the last source."""
+    """Has ``files`` in place of ``groups`` if Git had a part of the last ``sync``'s source.
+
+    ``files`` covers the whole folder, so whatever it lacks was written by the player. Until there
+    is such a list, ``file`` tasks use ``single_files``, which says nothing about other files.
+    """
 
     version: Literal[1]
     groups: list[Group] = []
     latest: Latest | None = None
-    files: FolderNote = {}
+    files: FolderNote | None = None
+    single_files: FolderNote = {}
+
+    @property
+    def histories(self) -> FolderNote:
+        return self.single_files if self.files is None else self.files
 
 
 def name_key(name: str) -> int:

@@ -142,7 +142,7 @@ def _head(data: bytes | IO[bytes]) -> bytes:
 
 def _for_builtin(ctx: TaskContext) -> TaskContext:
     # A review binds the plugin's own result and the source, but not this inner check.
-    return msgspec.structs.replace(ctx, review=NO_REVIEW, used_secrets=())
+    return msgspec.structs.replace(ctx, review=NO_REVIEW, used_secrets=(), is_for_plugin=True)
 
 
 async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> bytes:

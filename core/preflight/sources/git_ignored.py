@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import unicodedata
 from collections.abc import Collection
 from pathlib import Path
 from typing import NamedTuple
@@ -11,6 +12,8 @@ from typing import NamedTuple
 _TIMEOUT_S = 30.0
 # A Git hook that starts us sets these for its own repository.
 _HOOK_VARIABLES = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
+_LIST_FILES = ("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+_ANY_NAME = "./preflight-any-name"  # only a pattern for everything in a folder matches it
 
 
 class Ignored(NamedTuple):
@@ -33,7 +36,7 @@ def find_ignored(folder: str, names: Collection[str]) -> Ignored | None:
     if not is_in_repository(folder):
         return None
     try:
-        in_git = _git(folder, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+        in_git = _git(folder, *_LIST_FILES)
         if not in_git:
             return None
         # With the index, check-ignore is slow for many names, and fails for those in a submodule.
@@ -42,6 +45,30 @@ def find_ignored(folder: str, names: Collection[str]) -> Ignored | None:
     except _GitError as exc:
         return Ignored(frozenset(names), str(exc))
     return Ignored(frozenset(path.removeprefix("./") for path in found))
+
+
+def find_ignored_in(folder: str) -> frozenset[str]:
+    """Return the ignored files that lie directly in a folder, or none if Git cannot say. Blocks.
+
+    A folder in which Git would ignore any name has none. It may be the output of a build, where an
+    earlier version comes back by right after a ``git revert``.
+    """
+    if not is_in_repository(folder):
+        return frozenset()
+    try:
+        names = os.listdir(folder)
+        in_git = set(map(_any_spelling, _git(folder, *_LIST_FILES)))
+        any_name = os.fsencode(f"{_ANY_NAME}\0")
+        if not in_git and _git(folder, "check-ignore", "--stdin", "-z", stdin=any_name):
+            return frozenset()
+    except (OSError, _GitError):
+        return frozenset()
+    return frozenset(name for name in names if _any_spelling(name) not in in_git)
+
+
+def _any_spelling(name: str) -> str:
+    """On Windows and macOS, Git may spell a name differently from the disk."""
+    return unicodedata.normalize("NFC", name).lower()
 
 
 def is_in_repository(folder: str) -> bool:

@@ -1,4 +1,4 @@
-"""What a checkout remembers of the folders that it has synced, in ``.preflight/synced``.
+"""What a checkout remembers of the Git-ignored files that it has applied, in ``.preflight/synced``.
 
 A new clone starts without it, and so does a checkout after ``git clean -x``, which also removes the
 films. Whatever cannot be read or written is forgotten, so that fewer files are deleted, never more.
@@ -8,23 +8,30 @@ from __future__ import annotations
 
 import hashlib
 import math
+import os
 import secrets
 import threading
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Literal
 
 import msgspec
 
-from preflight.sources.git_ignored import Ignored, find_ignored, is_in_repository
+from preflight.sources.git_ignored import Ignored, find_ignored, find_ignored_in, is_in_repository
 from preflight.system import packed
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
+from preflight.system.threads import run_in_thread
 
 BUNDLED_ORIGIN = ".preflight-origin"
 """A bundle has no repository, so a source folder from Git has its :class:`Origin` in this file."""
+
+_DATED_VERSIONS = 10  # of one file
+
+FirstApplied = dict[str, dict[str, int]]
+"""By file and version, the Unix time in ms at which a checkout first applied it to any target."""
 
 
 class Origin(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,14 +51,26 @@ class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
     has_note: bool = False  # the target's note on the folder is known to have these versions
     noted_names: str = ""  # a digest of the names in the note, if Git ignores the whole source
     source_stamp: str = ""  # a digest of such a source and its files' times, at the last apply
+    is_synced: bool = True  # false while only ``file`` tasks have applied to the folder
+
+
+class _DatedSource(msgspec.Struct, frozen=True, kw_only=True):
+    """The ignored files of one source folder. A file format."""
+
+    version: Literal[1] = 1
+    files: FirstApplied
 
 
 class SyncMemory:
-    """The memory of the checkout in ``project``, for one run. A bundle has none. Methods block."""
+    """The memory of the checkout in ``project``, for one run. A bundle has none.
+
+    All methods but :meth:`ignores_file` block.
+    """
 
     def __init__(self, project: Path | None = None) -> None:
         self._folder = project and project / ".preflight" / "synced"
         self._answers: dict[tuple[str, frozenset[str]], Ignored | None] = {}
+        self._ignored_in: dict[str, frozenset[str]] = {}  # by folder
         self._asking = threading.Lock()
 
     def ignored(self, source: str, names: Collection[str]) -> Ignored | None:
@@ -61,6 +80,21 @@ class SyncMemory:
             if key not in self._answers:
                 self._answers[key] = find_ignored(*key)
             return self._answers[key]
+
+    async def ignores_file(self, path: str) -> bool:
+        """Return whether Git ignores a file. A whole fleet shares the answer for its folder."""
+        if self._folder is None:
+            return False
+        folder, name = os.path.split(path)
+
+        def ask() -> None:
+            with self._asking:
+                if folder not in self._ignored_in:
+                    self._ignored_in[folder] = find_ignored_in(folder)
+
+        if folder not in self._ignored_in:
+            await run_in_thread(ask)
+        return name in self._ignored_in[folder]
 
     def is_in_git(self, source: str) -> bool:
         """Return whether a folder lies in a work tree. That a bundle does so means nothing."""
@@ -107,6 +141,33 @@ class SyncMemory:
                 _make_folder(self._folder)
                 atomic_write(self._folder / _file_name(target, dest), msgspec.json.encode(synced))
 
+    def first_applied(self, source: str) -> FirstApplied:
+        """Return the times of the files in the folder ``source``."""
+        if self._folder:
+            with suppress(OSError, ValueError, msgspec.DecodeError):
+                data = _dates_file(self._folder, source).read_bytes()
+                return msgspec.json.decode(data, type=_DatedSource).files
+        return {}
+
+    def date(self, source: str, versions: Mapping[str, str], now: int) -> dict[str, int]:
+        """Return when each file's version was first applied, which is ``now`` for a new one."""
+        if not (self._folder and versions):
+            return {}
+        with suppress(OSError, ValueError):
+            _make_folder(self._folder)
+            with file_lock(self._folder):  # the workers of a run all date the same versions
+                files = self.first_applied(source)
+                new = [name for name in versions if versions[name] not in files.get(name, ())]
+                for name in new:
+                    dated = [*files.get(name, {}).items(), (versions[name], now)]
+                    files[name] = dict(dated[-_DATED_VERSIONS:])
+                if new:
+                    left = {name: files[name] for name in files if Path(source, name).exists()}
+                    data = msgspec.json.encode(_DatedSource(files=left))
+                    atomic_write(_dates_file(self._folder, source), data)
+            return {name: files[name][version] for name, version in versions.items()}
+        return {}
+
     def origin_to_bundle(
         self, source: Path, names: Collection[str], *, even_if_whole: bool
     ) -> bytes:
@@ -132,6 +193,13 @@ def _make_folder(folder: Path) -> None:
     if not folder.is_dir():
         folder.parent.mkdir(exist_ok=True)
         ensure_private_directory(folder)
+
+
+def _dates_file(folder: Path, source: str) -> Path:
+    """Name a source from its project, so that the checkout can be moved."""
+    path, project = Path(source).resolve(), folder.parent.parent.resolve()
+    name = path.relative_to(project) if path.is_relative_to(project) else path
+    return folder / f"source-{_file_name('', str(name))}"
 
 
 def _file_name(target: str, dest: str) -> str:

@@ -8,10 +8,13 @@ apply adds to them, even one that changes nothing:
   and is deleted. Where there is no note yet, any ignored file may be a film.
 - The checkout's memory has the version of each ignored file that its source and the folder shared
   at an apply. So a colleague who has the same films can remove one without having uploaded it.
+  It also has the time at which each version was first applied to any target. The note keeps that
+  time too, so a version that was only tried elsewhere can be told from a new one.
 
 If source, folder and memory agree, the note is neither read nor written.
 
-A source that Git ignores as a whole has a rule of its own, in ``ignored_folder.py``.
+A source that Git ignores as a whole has a rule of its own, in ``ignored_folder.py``. The module
+``file`` shares both records, through ``single_files.py``.
 """
 
 from __future__ import annotations
@@ -27,13 +30,20 @@ from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
-from preflight.modules.folders.undoing import named, of_removal, of_replacement
+from preflight.modules.folders.undoing import (
+    goes_back_on_purpose,
+    named,
+    not_noted_warning,
+    of_removal,
+    of_replacement,
+)
+from preflight.modules.paths.permissions import Permissions
 from preflight.modules.transfers.deletion import is_content, is_placeholder
 from preflight.modules.transfers.digests import digests_known_since
 from preflight.modules.transfers.goal import Goal
 from preflight.modules.transfers.hashing import fill_digests
 from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.other_tasks import managed_by_others
+from preflight.modules.transfers.other_tasks import managed_by_others, set_by_others
 from preflight.modules.transfers.tree import Tree
 from preflight.notes.ignored_files import (
     REMOVED,
@@ -41,10 +51,11 @@ from preflight.notes.ignored_files import (
     FolderNote,
     History,
     note_key,
-    read_folder_note,
+    now_ms,
     version_of,
     write_folder_note,
 )
+from preflight.notes.ignored_folder import Stored, read_stored
 from preflight.sources.digests import DIGESTS
 from preflight.sources.git_ignored import Ignored
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
@@ -70,8 +81,7 @@ class IgnoredFiles:
         self._ignored: Ignored | None = None  # of the source, folded; None if Git does not have it
         self._whole: IgnoredFolder | None = None  # if Git ignores all of the source
         self._changes_content = False
-        self._note: FolderNote | None = None
-        self._has_read_note = False
+        self._note: Stored | None = None  # until it is read
         self._removable: dict[str, str] = {}  # the versions that delete may remove, by name
         self._superseded: set[str] = set()  # by another checkout, so our memory of them is void
 
@@ -79,9 +89,10 @@ class IgnoredFiles:
         """Load what this checkout has applied, and ask Git about its files."""
         self._ignored = await run_in_thread(self._ignored_in_source)
         stored = await run_in_thread(partial(self._memory.load, self._target_name, self._folder))
-        if stored is None:
-            applied = await run_in_thread(partial(self._applied_before_memory, ctx))
-            await self._save(SyncedFolder(applied=applied, has_files=bool(applied)))
+        if stored is None or not stored.is_synced:
+            earlier = await run_in_thread(partial(self._applied_before_memory, ctx))
+            applied = earlier | (stored.applied if stored else {})
+            await self._save(SyncedFolder(applied=applied, has_files=bool(earlier)))
         else:
             self._synced = stored
         if self._ignored is None and await run_in_thread(self._comes_from_git):
@@ -111,26 +122,33 @@ class IgnoredFiles:
             return {}
         differing = await find_differing(self._goal, self._dest, ctx)
         uploads = [name for name in differing if self._is_ignored(name)]
-        if not uploads or not (note := await self._read_note(ctx)):
+        if not uploads or not (note := (await self._read_note(ctx)).histories):
             return {}
         own = await self._checkout_id(create=False)
+        first_applied = await run_in_thread(partial(self._memory.first_applied, self._source.root))
+        in_source = self._spelling_in_source()
         older: dict[str, History] = {}
         for name in uploads:
-            history = note.get(self._key(name))
-            if history and version_of(differing[name]) in history.former:
-                has_applied_latest = self._applied.get(self._fold(name)) == history.version
-                if not (has_applied_latest or (own and history.checkout == own)):
-                    older[name] = history
+            history, version = note.get(self._key(name)), version_of(differing[name])
+            applied = self._applied.get(self._fold(name))
+            times = first_applied.get(in_source.get(self._fold(name), name), {})
+            if history and history.is_undone_by(version, own, applied, times):
+                older[name] = history
+        if older:  # a default that a later task overwrites is not uploaded
+            items = self._goal.select(self._dest)
+            for name in set_by_others(self._goal, items, self._dest, Permissions(), ctx):
+                older.pop(name, None)
         return older
 
     async def _kept_from_deletion(self, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
         if not surplus:
             return frozenset()
         note = await self._read_note(ctx)
+        if_unlisted = _DOUBTFUL if note.files is None else None
         histories = {
             name: history
             for name in surplus
-            if (history := _DOUBTFUL if note is None else note.get(self._key(name)))
+            if (history := note.histories.get(self._key(name), if_unlisted))
         }
         has_films = any(
             _is_real_file(name) and self._is_ignored(name) for name in _files(self._source)
@@ -144,13 +162,14 @@ class IgnoredFiles:
             if ignored := await self._ask_git(doubtful):
                 kept -= doubtful - ignored.names
                 problem = ignored.problem
-            elif note is None:  # there is no repository to ask, as in a bundle
+            elif note.files is None:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
         if kept:
             ctx.warn(_kept_warning(self._goal, kept, problem, has_films=has_films))
         # A source with only placeholders has its own warning, in ``deletion.py``.
-        if self._removable and not has_films and any(map(_is_real_file, _files(self._source))):
-            ctx.warn(_last_files_warning(self._goal, self._removable))
+        lost = [name for name in self._removable if not histories[name].is_single]
+        if lost and not has_films and any(map(_is_real_file, _files(self._source))):
+            ctx.warn(_last_files_warning(self._goal, lost))
         return frozenset(kept)
 
     async def may_be_emptied(self) -> bool:
@@ -166,7 +185,7 @@ class IgnoredFiles:
         matching = self._matching(found)
         if self._synced.has_note and not uploads and matching.items() <= self._applied.items():
             return
-        note = await self._note_with(matching, ctx)
+        note = await self._note_with(matching, ctx, has_uploaded=False)
         unknown = [name for name in uploads if self._history(note, name).version == UNKNOWN]
         replaced = await self._versions_on_target(unknown, ctx)
         for name in uploads:
@@ -186,8 +205,8 @@ class IgnoredFiles:
         tracked = remaining.keys() & self._tracked() if remaining else set[str]()
         applied = {name: remaining[name] for name in remaining.keys() - tracked} | matching
         is_noted = applied == self._applied and (self._synced.has_note or not applied)
-        if self._ignored and (self._has_read_note or not is_noted):
-            note = await self._note_with(matching, ctx)
+        if self._ignored and (self._note is not None or not is_noted):
+            note = await self._note_with(matching, ctx, has_uploaded=self._changes_content)
             await self._note_departures(note, now, tracked)
             await self._write_note(note, ctx)
         has_files = bool(now.plan.matching_files) or (
@@ -197,21 +216,29 @@ class IgnoredFiles:
         if self._whole:
             synced = await self._whole.record(now, ctx, has_changed=self._changes_content)
         if synced is None:
-            ctx.warn(_not_noted_warning(self._goal))
+            ctx.warn(not_noted_warning(self._goal.path))
         synced = replace(synced or self._synced, applied=applied, has_files=has_files)
         if synced != self._synced:
             await self._save(synced)
 
-    async def _note_with(self, matching: dict[str, str], ctx: TaskContext) -> FolderNote:
+    async def _note_with(
+        self, matching: dict[str, str], ctx: TaskContext, *, has_uploaded: bool
+    ) -> FolderNote:
         """Return a copy of the note in which these versions are the current ones."""
         before = await self._read_note(ctx)
-        if before is None:  # nobody knows who brought the files that the source lacks
-            note = {self._key(name): _DOUBTFUL for name in self._not_in_source()}
-        else:
-            note = before.copy()
+        note = before.histories.copy()
+        if before.files is None:  # nobody knows who brought the files that the source lacks
+            note = {self._key(name): _DOUBTFUL for name in self._not_in_source()} | note
         own = await self._checkout_id(create=True) if matching else ""
-        for name, version in matching.items():
-            note[self._key(name)] = self._history(note, name).then(version, own)
+        in_source, now = self._spelling_in_source(), now_ms()
+        versions = {in_source.get(name, name): version for name, version in matching.items()}
+        dates = await run_in_thread(partial(self._memory.date, self._source.root, versions, now))
+        for name, version in versions.items():
+            history = self._history(note, name)
+            since = now if goes_back_on_purpose(ctx) else dates.get(name, 0)
+            if history.version == UNKNOWN and not has_uploaded:
+                since = 0  # it may have been there for years
+            note[self._key(name)] = history.then(version, own, since)
         return note
 
     async def _note_departures(
@@ -233,7 +260,7 @@ class IgnoredFiles:
 
     def _history(self, note: FolderNote, name: str) -> History:
         """Return the history of an ignored file of the source. Git's answer settles any doubt."""
-        history = note.get(self._key(name), _DOUBTFUL)
+        history = replace(note.get(self._key(name), _DOUBTFUL), is_single=False)
         is_settled = self._ignored and not self._ignored.problem
         return replace(history, is_doubtful=False) if is_settled else history
 
@@ -282,18 +309,18 @@ class IgnoredFiles:
             await fill_digests(replace(self._dest, entries=entries | files), list(files), ctx)
         return {name: version_of(entry.sha256) for name, entry in files.items()}
 
-    async def _read_note(self, ctx: TaskContext) -> FolderNote | None:
-        if not self._has_read_note:
-            self._note = await read_folder_note(ctx.target, self._folder)
-            self._has_read_note = True
+    async def _read_note(self, ctx: TaskContext) -> Stored:
+        if self._note is None:
+            self._note = await read_stored(ctx.target, self._folder)
         return self._note
 
     async def _write_note(self, note: FolderNote, ctx: TaskContext) -> None:
-        is_written = note == self._note or await write_folder_note(ctx.target, self._folder, note)
+        before = (await self._read_note(ctx)).files
+        is_written = note == before or await write_folder_note(ctx.target, self._folder, note)
         if is_written:
-            self._note = note
-        elif self._note is not None:
-            ctx.warn(_not_noted_warning(self._goal))
+            self._note = Stored(version=1, files=note)
+        elif before is not None:
+            ctx.warn(not_noted_warning(self._goal.path))
         if is_written != self._synced.has_note:
             await self._save(replace(self._synced, has_note=is_written))
 
@@ -330,6 +357,10 @@ class IgnoredFiles:
         names = _files(self._source) if self._ignored else ()
         return (self._fold(name) for name in names if not self._is_ignored(name))
 
+    def _spelling_in_source(self) -> dict[str, str]:
+        """Return the names of the source's ignored files, by their folded names."""
+        return {self._fold(name): name for name in _files(self._source) if self._is_ignored(name)}
+
     def _not_in_source(self) -> Iterator[str]:
         in_source = set(map(self._fold, _files(self._source)))
         return (name for name in _files(self._dest) if self._fold(name) not in in_source)
@@ -363,13 +394,6 @@ def _files(tree: Tree) -> Iterator[str]:
 
 def _is_real_file(name: str) -> bool:
     return is_content(name, "file") and not is_placeholder(name)
-
-
-def _not_noted_warning(goal: Goal) -> NamedWarning:
-    problem = f"cannot note on the target which files were applied to {goal.path}"
-    risk = "another checkout could delete or replace them"
-    fix = "check the free space in the home of the account that logs in"
-    return Warn.STATE_NOT_KEPT.saying(f"{problem}, so {risk}: {fix}")
 
 
 def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:

@@ -83,7 +83,22 @@ class IgnoredFolder:
         stored = await self._read(ctx)
         groups = [each for each in stored.groups if self._checkout not in each.checkouts]
         keys = Keys.of(key for group in groups for key in group.files)
-        return [name for name in names if self._key(name) in keys]
+        single = self._single_files_of_others(names, stored)
+        return [name for name in names if self._key(name) in keys or name in single]
+
+    def _single_files_of_others(self, names: Collection[str], stored: Stored) -> set[str]:
+        """Return those of the files that only the ``file`` task of another checkout has applied."""
+        if not stored.single_files:
+            return set()
+        own = [group.files for group in stored.groups if self._checkout in group.checkouts]
+        return {
+            name
+            for name in names
+            if (history := stored.single_files.get(note_key(fold_name(name, self._dest))))
+            if history.checkout != self._checkout
+            if fold_name(name, self._dest) not in self._synced.applied
+            if not any(self._key(name) in files for files in own)
+        }
 
     async def record(
         self, now: Comparison, ctx: TaskContext, *, has_changed: bool
@@ -107,7 +122,7 @@ class IgnoredFolder:
         content = _digest(self._source, keep=now.goal.keep)
         if latest is None or latest.content != content:
             latest = Latest(self._checkout, content)
-        after = Stored(version=1, groups=groups, latest=latest)
+        after = Stored(version=1, groups=groups, latest=latest, single_files=before.single_files)
         if after != before and not await write_stored(ctx.target, self._folder, after):
             return None if before.groups or before.latest else self._synced
         return replace(synced, noted_names=names, has_note=False)

@@ -1,4 +1,4 @@
-"""Decide what ``sync`` does about a change that would undo another checkout's work.
+"""Decide what ``sync`` and ``file`` do about a change that would undo another checkout's work.
 
 Earlier releases made such a change, so by default it is made, after a warning. If the project has
 made that warning an error, the change must not happen. The rest of the task is still wanted, as
@@ -19,7 +19,7 @@ from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
 from preflight.modules.transfers.goal import Goal
 from preflight.system.listing import first_few
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn
 
 _NAMED_FILES = 3
 
@@ -51,6 +51,11 @@ def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
     return ctx.warning_gate.policy.is_error(warning) and warning not in ctx.ignored_warnings
 
 
+def goes_back_on_purpose(ctx: TaskContext) -> bool:
+    """What such a run uploads is dated now, so that it stands against all earlier versions."""
+    return Warn.OLDER_VERSION in ctx.warning_gate.policy.ignored_by_run
+
+
 def of_replacement(goal: Goal, names: Collection[str]) -> Undoing:
     """Removing the copy is no fix here: it would delete the film where it is not yet replaced."""
     what = f"a version of {named(names)} that another checkout has replaced in {goal.path}"
@@ -63,8 +68,18 @@ def of_removal(goal: Goal, names: Collection[str]) -> Undoing:
     return _of_older_version(names, what, f"if that was meant, move your copy out of {goal.origin}")
 
 
-def _of_older_version(names: Collection[str], what: str, fix: str) -> Undoing:
-    made, left = f"sync brings back {what}", f"sync does not bring back {what}"
+def of_single_file(src: str, dest: str, *, is_removed: bool) -> Undoing:
+    """Return the replacement or removal that a ``file`` task would undo."""
+    if is_removed:
+        what, fix = f"{dest}, which another checkout has removed", "remove this task"
+    else:
+        what = f"a version of {dest} that another checkout has replaced"
+        fix = f"replace your {src} with the new one, as with preflight fetch"
+    return _of_older_version([dest], what, f"if that was meant, {fix}", module="file")
+
+
+def _of_older_version(names: Collection[str], what: str, fix: str, module: str = "sync") -> Undoing:
+    made, left = f"{module} brings back {what}", f"{module} does not bring back {what}"
     return Undoing(Warn.OLDER_VERSION, names, made, left, f"{fix}; to go back")
 
 
@@ -91,6 +106,13 @@ def of_upload(goal: Goal, names: Collection[str]) -> Undoing:
         "If it holds films or the like, copy the missing files into it; to remove them",
         Warn.IGNORED_FILES_KEPT,
     )
+
+
+def not_noted_warning(folder: str) -> NamedWarning:
+    problem = f"cannot note on the target which files were applied to {folder}"
+    risk = "another checkout could delete or replace them"
+    fix = "check the free space in the home of the account that logs in"
+    return Warn.STATE_NOT_KEPT.saying(f"{problem}, so {risk}: {fix}")
 
 
 def named(names: Collection[str]) -> str:

@@ -218,6 +218,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     is_foreign: bool = False  # the same, whatever earlier tasks of a dry run would change
     cannot_chown: bool = False
     becomes_executable: bool = False  # as its source is; the file module decides that
+    is_held_back: bool = False  # it also decides this: its source is an older version
 
     @property
     def exists(self) -> bool:

@@ -45,7 +45,7 @@ class WindowsFile(FileModule):
 
     def diff(self, file: DesiredFile, state: PathState) -> Diff:
         diff = super().diff(file, state)
-        if file.params.ensure == "absent":
+        if file.params.ensure == "absent" or state.is_held_back:
             return diff
         access, only = file.params.access, file.params.only_access
         changes = diff.changes + diff_access(file.path, access, state.rights, only=only)

@@ -79,9 +79,15 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             self.reporter.end_phase()
             await self.review.confirm()
 
+        await self._write_notes()
         await self.journal.compare_sources()
         self._fail_for_warnings()
         return self.reporter.finish()
+
+    async def _write_notes(self) -> None:
+        if notes := self.ctx.transfers.pending_notes.pop(self.ctx.target.name, None):
+            for warning in await notes.write(self.ctx.target):
+                self.ctx.warn(warning)
 
     def _fail_for_warnings(self) -> None:
         """Raise if the task has given a warning that is set to ``error``."""

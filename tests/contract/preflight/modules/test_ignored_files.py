@@ -11,7 +11,7 @@ import pytest
 
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.transfers import Transfers
-from preflight.notes.ignored_files import REMOVED, History, read_folder_note, write_folder_note
+from preflight.notes.ignored_files import REMOVED, History, now_ms, write_folder_note
 from preflight.notes.ignored_folder import (
     Group,
     Keys,
@@ -21,7 +21,7 @@ from preflight.notes.ignored_folder import (
     read_stored,
     write_stored,
 )
-from preflight.sources import digests
+from preflight.sources import digests, git_ignored
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.warnings.policy import WarningPolicy
 from tests.support.folders import read_tree, write_tree
@@ -69,6 +69,25 @@ def sync(bench, player):
         task = {"src": f"{checkout}/films", "dest": str(player), "delete": True}
         await (bench.check if dry_run else bench.apply)("sync", **task | params)
         return files(player) - {"list"}
+
+    return run
+
+
+@pytest.fixture
+def copy(bench, player):
+    async def run(checkout, *names, dest=player, old_review=False, dry_run=False, **params):
+        """Do what the runner does for a loop of ``file`` tasks."""
+        transfers = Transfers(memory=SyncMemory(checkout), has_old_review=old_review)
+        bench.change_context(transfers=transfers, dry_run=dry_run)
+        bench.lines.clear()
+        for name in names:
+            task = {"src": f"{checkout}/films/{name}", "dest": f"{dest}/{name}"} | params
+            check = await bench.check("file", **task)
+            if check.needs_change and not dry_run:
+                bench.change_context(checked_state=check.state)
+                await bench.apply("file", **task)
+        for pending in transfers.pending_notes.values():
+            assert await pending.write(bench.target) == []
 
     return run
 
@@ -138,6 +157,146 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
         assert ("does not bring back" in str(events)) == bool(older and is_strict)
         assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
+
+
+@pytest.fixture
+def upload(sync, copy, bench, tmp_path):
+    async def run(module, checkout, version, players, *, on_purpose=False):
+        """Apply a version of a.mp4 in a strict project. Return the players that hold it back."""
+        write_tree(checkout, {"films/a.mp4": version.encode()})
+        held_back = ""
+        for name in players:
+            events, dest = forbid(bench, "older_version"), tmp_path / name
+            if on_purpose:
+                gate = bench.ctx.warning_gate
+                gate.policy = gate.policy.ignoring(["older_version"])
+            if module == "sync":
+                await sync(checkout, dest=str(dest))
+            else:
+                await copy(checkout, "a.mp4", dest=dest)
+            is_warned = f"{module} does not bring back a version" in str(events)
+            assert is_warned == ((dest / "a.mp4").read_text() != version)
+            held_back += name if is_warned else ""
+        return held_back
+
+    return run
+
+
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_version_that_was_tried_on_one_player_is_older_on_all(upload, tmp_path, module):
+    anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
+    assert await upload(module, anna, "trial", "1") == ""
+    assert await upload(module, ben, "final", "12") == ""
+    assert await upload(module, anna, "trial", "21") == "21"
+    assert await upload(module, ben, "final", "12") == ""
+
+    assert await upload(module, anna, "trial", "123", on_purpose=True) == ""
+    assert await upload(module, anna, "trial", "123") == ""
+    assert await upload(module, ben, "final", "123") == "123"
+
+
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_path, module):
+    anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
+    write_tree(tmp_path, {"2/a.mp4": b"from 0.6.0"})
+    await upload(module, anna, "old", "1")
+    await upload(module, anna, "new", "1")
+    await upload(module, ben, "from 0.6.0", "2")
+    await upload(module, ben, "old", "3")
+    assert await upload(module, anna, "new", "123") == ""
+
+
+def test_clock_that_is_ahead_holds_nothing_back():
+    history = History().then("theirs", "ben", since=now_ms() + 60_000)
+    assert not history.is_undone_by("mine", "anna", None, {"mine": now_ms()})
+
+
+@pytest.mark.parametrize("seed", range(2))
+async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
+    """Each checkout applies its latest export to some players, and the later export wins."""
+    random = Random(seed)
+    checkouts = [clone(tmp_path / name) for name in "abc"]
+    exported, playing = {}, dict.fromkeys("123", -1)
+    for step in range(16):
+        checkout = random.choice(checkouts)
+        if checkout not in exported or random.random() < 0.3:
+            exported[checkout] = step
+        version, players = exported[checkout], random.sample("123", random.randint(1, 3))
+        held_back = await upload(random.choice(["sync", "file"]), checkout, str(version), players)
+        assert held_back == "".join(name for name in players if playing[name] > version)
+        playing |= {name: max(playing[name], version) for name in players}
+
+
+async def test_file_warns_of_an_older_version_by_default(copy, bench, tmp_path, player):
+    anna, bob = clone(tmp_path / "anna"), clone(tmp_path / "bob", "a.mp4")
+    write_tree(player, {"a.mp4": b"a.mp4"})
+    await copy(write_tree(anna, {"films/a.mp4": b"exported again"}), "a.mp4")
+    await copy(bob, "a.mp4", dry_run=True, old_review=True)
+    assert not bench.lines
+    for dry_run, left in (True, b"exported again"), (False, b"a.mp4"):
+        await copy(bob, "a.mp4", dry_run=dry_run)
+        assert f"file brings back a version of {player}/a.mp4" in str(bench.lines)
+        assert (player / "a.mp4").read_bytes() == left
+
+
+@pytest.mark.parametrize(
+    ("ignore", "is_noted"),
+    [(b"*.log", False), (b"films/", False), (b"/films/*", False), (b"list\n*.mp4", True)],
+)
+async def test_file_notes_neither_what_git_has_nor_a_build(copy, bench, tmp_path, ignore, is_noted):
+    await copy(clone(tmp_path / "mine", "a.mp4", ignore=ignore), "a.mp4")
+    assert bool(note_exchanges(bench)) == is_noted
+
+
+async def test_loop_of_files_shares_git_and_the_note(copy, bench, tmp_path, monkeypatch):
+    names = ["a.mp4", "b.mp4", "c.mp4", "d.mp4"]
+    mine, calls, git = clone(tmp_path / "mine", *names), [], git_ignored._git
+    monkeypatch.setattr(git_ignored, "_git", lambda *args: calls.append(args) or git(*args))
+    await copy(mine, *names)
+    assert (len(calls), note_exchanges(bench)) == (1, 3)
+    bench.target.reset_counts()
+    await copy(mine, *names)
+    assert bench.target.exec_count == len(names)
+    calls.clear()
+    await copy(mine, *names, dry_run=True)
+    assert not calls
+
+
+@pytest.mark.parametrize("has_note", [False, True])
+@pytest.mark.parametrize("ignore", [b"*.mp4", b"films/"])
+async def test_delete_leaves_the_film_of_a_file_task_to_those_who_applied_it(
+    sync, copy, bench, tmp_path, player, has_note, ignore
+):
+    anna, bob = (clone(tmp_path / name, "a.mp4", "b.mp4") for name in ("anna", "bob"))
+    fresh = clone(tmp_path / "fresh", ignore=ignore)
+    events = forbid(bench, "others_files_deleted", "folder_emptied")
+    if has_note:
+        await sync(fresh)
+    await copy(anna, "a.mp4", "b.mp4")
+    await copy(bob, "b.mp4")  # which is in place
+    assert await sync(fresh) == {"a.mp4", "b.mp4"}
+    for checkout, left in (bob, {"a.mp4"}), (anna, set()):
+        shutil.rmtree(checkout / "films")
+        write_tree(checkout, {".gitignore": ignore, "films/list": b""})
+        assert await sync(checkout) == left
+    assert {event.code for event in events} == {"ignored_files_kept"}
+
+
+async def test_note_of_a_file_task_says_nothing_about_other_files(sync, copy, tmp_path, player):
+    write_tree(player, {"from-0.6.0.mp4": b"", "old.html": b""})
+    await copy(clone(tmp_path / "mine", "a.mp4"), "a.mp4")
+    for _ in range(2):
+        assert await sync(clone(tmp_path / "fresh")) == {"a.mp4", "from-0.6.0.mp4"}
+
+
+async def test_file_shares_the_note_of_a_wholly_ignored_folder(sync, upload, bench, tmp_path):
+    anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
+    await upload("file", anna, "old", ["player"])
+    await sync(clone(tmp_path / "ci", "1.js", ignore=b"films/"), delete=False)
+    await upload("file", ben, "new", ["player"])
+    forbid(bench, "others_files_deleted")
+    assert await sync(clone(tmp_path / "ci", "2.js", ignore=b"films/")) == {"a.mp4", "1.js", "2.js"}
+    assert await upload("file", anna, "old", ["player"]) == "player"
 
 
 async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp_path):
@@ -210,7 +369,7 @@ async def test_note_is_bounded(bench):
     assert history.former == tuple(map(str, range(13, 3, -1)))
     note = {"film": history} | {str(n): history.then(REMOVED, "anna") for n in range(2000)}
     assert await write_folder_note(bench.target, "/films", note)
-    stored = await read_folder_note(bench.target, "/films")
+    stored = (await read_stored(bench.target, "/films")).files
     assert stored == {key: note[key] for key in ("film", *map(str, range(1000, 2000)))}
 
 
@@ -478,6 +637,45 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     bob.run("apply", "--reviewed", "review.json")
     assert (player / "a.mp4").read_bytes() == b"a.mp4"
     assert "does not bring back" in anna.run("check", "site.yml", code=1)
+
+
+def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
+    anna, bob = strict_team(tmp_path, tmp_path, "older_version")
+    for site in anna, bob:
+        warnings = {"warnings": json.loads(site.read("preflight.yml"))["warnings"]}
+        site.targets("p1", "p2")
+        site.write("preflight.yml", json.dumps(json.loads(site.read("preflight.yml")) | warnings))
+        folder = f"{tmp_path}/{{{{ target.name }}}}"
+        site.playbook(
+            {"file": {"src": "films/a.mp4", "dest": f"{folder}/a.mp4"}},
+            {"file": {"src": "films/list", "dest": f"{folder}/list"}},
+        )
+        site.write("films/a.mp4", site.folder.name)
+
+    def on_players(name):
+        return {(tmp_path / each / name).read_text() for each in ("p1", "p2")}
+
+    anna.apply("-t", "p1")
+    bob.apply("--processes", "2")
+    anna.write("films/list", "edited")
+    assert "older_version" in anna.apply("--processes", "2", code=1)
+    assert (on_players("a.mp4"), on_players("list")) == ({"bob"}, {"edited"})
+    anna.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
+    anna.run("apply", "--reviewed", "review.json")
+    assert "older_version" not in anna.apply()
+    assert "older_version" in bob.apply("--waves", "1,rest", code=1)
+    assert on_players("a.mp4") == {"anna"}
+
+
+def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, player):
+    anna, bob = strict_team(tmp_path, player, "older_version")
+    for site in anna, bob:
+        site.write("own.mp4", "own")
+        site.playbook(
+            {"sync": {"src": "films", "dest": str(player)}},
+            {"file": {"src": "own.mp4", "dest": f"{player}/a.mp4"}},
+        )
+        assert "older_version" not in site.apply()
 
 
 def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):

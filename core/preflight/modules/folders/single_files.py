@@ -1,0 +1,153 @@
+"""The rule of ``ignored_files.py`` for a ``file`` task whose ``src`` Git ignores.
+
+It uses the note on the destination's folder, and the checkout's memory of that folder. So a
+``sync`` to the same folder knows these files too.
+
+A loop may copy a hundred pictures. So the checks of a task share one reading of each note, and
+what the task has applied is written once, at its end. If a cancel comes first, the next apply
+finds the files in place and notes them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ntpath
+import os
+import posixpath
+from collections import defaultdict
+from functools import partial
+from typing import NamedTuple, cast
+
+from msgspec.structs import replace
+
+from preflight.interfaces.module import TaskContext
+from preflight.interfaces.target import Target
+from preflight.modules.folders.undoing import (
+    goes_back_on_purpose,
+    not_noted_warning,
+    of_single_file,
+)
+from preflight.modules.paths.inspection import PathState
+from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.transfers.names import fold_name
+from preflight.modules.transfers.tree import Tree
+from preflight.notes.ignored_files import REMOVED, UNKNOWN, History, note_key, now_ms, version_of
+from preflight.notes.ignored_folder import Stored, read_stored, write_stored
+from preflight.sources.sync_memory import SyncedFolder, SyncMemory
+from preflight.system.threads import run_in_thread
+from preflight.warnings import NamedWarning
+
+
+class Copy(NamedTuple):
+    """The ``version`` of a file on the controller, and its place as ``sync`` would name it."""
+
+    source_folder: str
+    source_name: str
+    version: str
+    folder: str
+    name: str
+    found: str  # the version that the target had, if any
+    is_on_purpose: bool
+
+    @classmethod
+    def of(cls, source: str, sha256: str, state: PathState, ctx: TaskContext) -> Copy:
+        if is_windows(ctx):
+            folder, name = ntpath.split(state.real_path)
+            dest = Tree(root=folder, naming="windows")
+        else:
+            folder, name = posixpath.split(posixpath.normpath("/" + state.real_path.lstrip("/")))
+            is_mac = ctx.target.info.family == "darwin"
+            dest = Tree(root=folder, naming="caseless" if is_mac else "posix")
+        return cls(
+            source_folder=os.path.dirname(source),
+            source_name=os.path.basename(source),
+            version=version_of(sha256),
+            folder=fold_name(folder, dest),
+            name=fold_name(name, dest),
+            found=version_of(state.sha256),
+            is_on_purpose=goes_back_on_purpose(ctx),
+        )
+
+
+class SingleFiles:
+    """The notes that one task reads on a target, and the copies that it has yet to add to them."""
+
+    def __init__(self, memory: SyncMemory) -> None:
+        self._memory = memory
+        self._notes: dict[str, Stored] = {}  # by folder
+        self._reading = asyncio.Lock()
+        self._copies = defaultdict[str, dict[str, Copy]](dict)  # by folder and name
+
+    @classmethod
+    def of(cls, ctx: TaskContext) -> SingleFiles:
+        new = cls(ctx.transfers.memory)
+        return cast("SingleFiles", ctx.transfers.pending_notes.setdefault(ctx.target.name, new))
+
+    async def holds_back(self, copy: Copy, src: str, dest: str, ctx: TaskContext) -> bool:
+        """Warn if an upload is an older version, and return whether it must be left out."""
+        async with self._reading:
+            if copy.folder not in self._notes:
+                self._notes[copy.folder] = await read_stored(ctx.target, copy.folder)
+        history = self._notes[copy.folder].histories.get(note_key(copy.name))
+        if history is None:
+            return False
+        if not await run_in_thread(partial(self._is_older, copy, history, ctx.target.name)):
+            return False
+        return bool(of_single_file(src, dest, is_removed=history.version == REMOVED).settle(ctx))
+
+    def _is_older(self, copy: Copy, history: History, target: str) -> bool:
+        own = self._memory.checkout_id(create=False)
+        applied = self._recall(target, copy.folder).applied.get(copy.name)
+        times = self._memory.first_applied(copy.source_folder).get(copy.source_name, {})
+        return history.is_undone_by(copy.version, own, applied, times)
+
+    def add(self, copy: Copy) -> None:
+        """Count a copy as applied. An upload's verification finds it again, which adds nothing."""
+        copies = self._copies[copy.folder]
+        if copy.found != copy.version or copy.name not in copies:
+            copies[copy.name] = copy
+
+    async def write(self, target: Target) -> list[NamedWarning]:
+        """Add the copies to the notes and the memory. Return a warning for each note that fails."""
+        warnings: list[NamedWarning] = []
+        for folder, copies in self._copies.items():
+            synced = await run_in_thread(partial(self._recall, target.name, folder))
+            news = [
+                copy
+                for copy in copies.values()
+                if not copy.version == copy.found == synced.applied.get(copy.name)
+            ]
+            if not news:
+                continue
+            before = await read_stored(target, folder)  # an upload may have taken hours
+            after = await run_in_thread(partial(self._note_with, news, before))
+            if after == before or await write_stored(target, folder, after):
+                applied = synced.applied | {copy.name: copy.version for copy in news}
+                synced = replace(synced, applied=applied)
+                await run_in_thread(partial(self._memory.save, target.name, folder, synced))
+            elif before.histories:
+                warnings.append(not_noted_warning(folder))
+        return warnings
+
+    def _note_with(self, copies: list[Copy], note: Stored) -> Stored:
+        """Return a note in which these copies are the current versions. Blocks."""
+        own, now = self._memory.checkout_id(create=True), now_ms()
+        versions = defaultdict[str, dict[str, str]](dict)
+        for copy in copies:
+            versions[copy.source_folder][copy.source_name] = copy.version
+        dates = {source: self._memory.date(source, versions[source], now) for source in versions}
+        histories = note.histories.copy()
+        for copy in copies:
+            history = histories.get(note_key(copy.name), History())
+            first_applied = dates[copy.source_folder].get(copy.source_name, 0)
+            since = now if copy.is_on_purpose else first_applied
+            if history.version == UNKNOWN:  # what the target had may have been there for years
+                history = history.then(copy.found, own)
+            history = history.then(copy.version, own, since)
+            histories[note_key(copy.name)] = replace(history, is_doubtful=False, is_single=True)
+        if note.files is None:
+            return replace(note, single_files=histories)
+        return replace(note, files=histories)
+
+    def _recall(self, target: str, folder: str) -> SyncedFolder:
+        return self._memory.load(target, folder) or SyncedFolder(is_synced=False)
