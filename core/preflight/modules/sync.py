@@ -233,13 +233,15 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             await state.ignored.record(after, ctx)
         message = f"synced {params.dest}: {summary}"
         found = state._replace(folder=revised) if revised else None
-        return Applied(state=state._replace(folder=after), found=found, message=message)
+        changed = revised is None or bool(params.app or revised.plan.changes())
+        now = state._replace(folder=after)
+        return Applied(state=now, found=found, changed=changed, message=message)
 
 
 async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: TaskContext) -> Updated:
     """Update the folder, and start again if files of the source are saved meanwhile."""
     rereads = 0 if ctx.review.is_enforced else REREADS  # nobody has reviewed the new content
-    revised = None
+    checked, revised = found.goal, None
     while True:
         try:
             stage = partial(_stage, params, source, ctx, may_reread=rereads > 0)
@@ -248,7 +250,9 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
         except FilesSavedError as saved:
             ctx.note(f"a file of {params.src} was saved during the upload: reading it again")
             source, rereads = saved.source, rereads - 1
-            goal = found.goal._replace(source=partial(_select, params, source))
+            goal = checked._replace(source=partial(_select, params, source))
+            vanished = checked.select(found.dest).keys() - goal.select(found.dest).keys()
+            goal = goal._replace(kept=goal.kept | vanished)
             revised = found = await compare(
                 goal, found.dest, found.permissions, found.installed, ctx
             )
@@ -268,7 +272,9 @@ async def _stage(
         await expect_unwritten(sent())
     except PreflightError as exc:
         may_be_saved = may_reread and exc.reason in (Reason.MODULE_ERROR, Reason.TARGET_ERROR)
-        if may_be_saved and (saved := await run_in_thread(partial(read_again, source, sent()))):
+        deletes = bool(found.plan.steps.removals or found.plan.steps.obstacles)
+        read = partial(read_again, source, sent(), is_build=params.build, deletes=deletes)
+        if may_be_saved and (saved := await run_in_thread(read)):
             now = await _read_source(params, ctx)
             if complete := with_new_files(saved, now, is_build=params.build):
                 raise FilesSavedError(complete) from exc

@@ -3,22 +3,29 @@
 An upload fails before it replaces anything once a source changes. An editor's save is over in a
 moment, so the update can start again with the new content. A saved page may name files that are
 new too, so those are added. Nothing else is deleted than the check has found.
+
+An editor also removes its temporary files. A small file that has vanished is left out, and any
+copy on the target stays until the next apply. But a build or an unplugged disk takes away a whole
+folder. The update then fails, as it would delete old files whose successors never arrive.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from preflight.errors import ModuleError
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules.transfers.listed_files import ListedFile, identity_of
 from preflight.modules.transfers.saved_source import come_to_rest, current_identity
-from preflight.modules.transfers.tree import Tree
-from preflight.system.writers import OpenFiles
+from preflight.modules.transfers.tree import Tree, parent_of
+from preflight.system.listing import first_few
+
+_NAMED_FILES = 3
 
 
 class FilesSavedError(Exception):
@@ -29,37 +36,68 @@ class FilesSavedError(Exception):
         self.source = source
 
 
-def read_again(source: Tree, sent: Iterable[ListedFile]) -> Tree | None:
-    """Return ``source`` with the new content of the files that were saved. Blocks.
+def read_again(
+    source: Tree, sent: Iterable[ListedFile], *, is_build: bool, deletes: bool
+) -> Tree | None:
+    """Return ``source`` with the new content of saved files, and without vanished ones. Blocks.
 
-    Returns nothing if there are none, or if one of them is large, gone or still being written.
+    Returns nothing if there are none, or if a saved one is large or keeps changing. Raises if the
+    update, which ``deletes`` files or not, cannot do without a vanished one.
     """
-    saved = [file for file in sent if current_identity(file.path) != file.identity]
-    if not saved or not come_to_rest([file.path for file in saved if not file.is_log]):
+    changed = [file for file in sent if current_identity(file.path) != file.identity]
+    if not changed or not come_to_rest([file.path for file in changed if not file.is_log]):
         return None
     entries, has_new_content = dict(source.entries), False
-    open_files = OpenFiles()  # the shared listing may be from the moment of the save
-    for file in saved:
+    vanished: list[str] = []
+    for file in changed:
+        name = file.path.removeprefix(f"{source.root}/")
         try:
             status = os.stat(file.path)
             if status.st_size >= LARGE_BYTES:
                 if file.is_log:  # its start will do
                     continue
                 return None
-            if not file.is_log and open_files.has_writer(file.path, status.st_mtime):
-                return None
             content = Path(file.path).read_bytes()
+        except FileNotFoundError:
+            vanished.append(name)
+            entries.pop(name, None)
+            continue
         except OSError:
             return None
-        name, sha256 = (
-            file.path.removeprefix(f"{source.root}/"),
-            hashlib.sha256(content).hexdigest(),
-        )
+        sha256 = hashlib.sha256(content).hexdigest()
         entries[name] = replace(
-            entries[name], size=len(content), identity=identity_of(status), sha256=sha256
+            source.entries[name], size=len(content), identity=identity_of(status), sha256=sha256
         )
         has_new_content |= sha256 != file.sha256
-    return replace(source, entries=entries) if has_new_content else None
+    if vanished and (is_build or not _can_do_without(vanished, source, deletes=deletes)):
+        raise ModuleError(
+            f"{first_few(sorted(vanished), _NAMED_FILES)} vanished from {source.root} during the "
+            "upload, so nothing was replaced or deleted: apply again when the source is complete"
+        )
+    return replace(source, entries=entries) if has_new_content or vanished else None
+
+
+def _can_do_without(vanished: Collection[str], source: Tree, *, deletes: bool) -> bool:
+    """Return whether the files are small, and their folders have not vanished with them."""
+    if any(source.entries[name].size >= LARGE_BYTES for name in vanished):
+        return False
+    folders = set(map(parent_of, vanished))
+    return all(_still_has_a_file(folder, source, untouched=deletes) for folder in folders)
+
+
+def _still_has_a_file(folder: str, source: Tree, *, untouched: bool) -> bool:
+    """Hidden files prove nothing, since ``rm -rf dist/*`` leaves them.
+
+    Only an ``untouched`` file rules out that a build has emptied the folder and begun to fill it.
+    """
+    prefix = f"{folder}/" if folder else ""
+    for name, entry in source.entries.items():
+        is_hidden = "/." in f"/{name.removeprefix(prefix)}"
+        if entry.kind == "file" and name.startswith(prefix) and not is_hidden:
+            identity = current_identity(f"{source.root}/{name}")
+            if identity == entry.identity or (identity and not untouched):
+                return True
+    return False
 
 
 def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree | None:

@@ -4,6 +4,7 @@ import asyncio
 import hashlib
 import os
 import shutil
+import subprocess
 import sys
 from unittest import mock
 
@@ -224,6 +225,79 @@ async def test_saved_page_never_goes_live_without_its_new_file(bench, task, monk
         assert (dest / "index.html").read_bytes() == b"old.js"
 
 
+@pytest.fixture
+def before_upload(bench, monkeypatch):
+    """Register what happens to the source between its listing and its upload."""
+    monkeypatch.setattr(saved_source, "_REST_S", 0)
+    put_parts = bench.target.put_parts
+
+    def register(action):
+        async def act_and_send(*args, **options):
+            bench.target.put_parts = put_parts
+            action()
+            await put_parts(*args, **options)
+
+        bench.target.put_parts = act_and_send
+
+    return register
+
+
+@pytest.mark.parametrize("has_copy", [False, True])
+@pytest.mark.parametrize("temporary", [".index.html.swp", "index.html.tmp"])
+async def test_vanished_file_is_left_out(bench, task, before_upload, temporary, has_copy):
+    source = write_tree(bench.folder / "src", {"index.html": b"first", temporary: FILM[:99_000]})
+    copy = {temporary: b"old"} if has_copy else {}
+    dest = write_tree(bench.folder / "dest", {"index.html": b"old", "retired": b""} | copy)
+
+    @before_upload
+    def save_and_quit():
+        (source / "index.html").write_bytes(b"the second")
+        (source / temporary).unlink()
+
+    await bench.apply("sync", **task)
+    assert read_tree(dest) == {"index.html": b"the second", "new.mp4": FILM} | copy
+
+
+async def test_nothing_is_changed_if_the_only_new_file_vanishes(bench, task, before_upload):
+    source = write_tree(bench.folder / "src", {".swp": b"swap"})
+    dest = write_tree(bench.folder / "dest", {"new.mp4": FILM})
+    before_upload((source / ".swp").unlink)
+    assert not (await bench.apply("sync", **task)).changed
+    assert read_tree(dest) == {"new.mp4": FILM}
+
+
+async def test_saved_file_may_stay_open(bench, task, before_upload, monkeypatch):
+    monkeypatch.setattr(listed_files, "_QUIET_S", 0.1)
+    with (bench.folder / "src/.swp").open("wb", buffering=0) as swap:
+        before_upload(lambda: swap.write(b"edit"))
+        await bench.apply("sync", **task)
+    assert read_tree(bench.folder / "dest") == {".swp": b"edit", "new.mp4": FILM}
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "rm -r src",
+        "rm -r src/*",
+        "rm -r src/dist",
+        "rm -r src/dist/*",
+        "rm -r src/dist; mkdir src/dist; echo half > src/dist/index.html",
+        "rm src/large.mp4",
+    ],
+)
+async def test_vanished_folder_never_leads_to_deletions(bench, task, before_upload, script):
+    hidden = {".htaccess": b"", "dist/.git/HEAD": b""}
+    new = {"dist/index.html": b"2.js", "dist/2.js": b"2", "large.mp4": os.urandom(4 * MIB)}
+    write_tree(bench.folder / "src", hidden | new)
+    dest = write_tree(bench.folder / "dest", {"dist/index.html": b"1.js", "dist/1.js": b"1"})
+    old = read_tree(dest)
+    before_upload(lambda: subprocess.run(["sh", "-c", script], cwd=bench.folder, check=True))
+    with pytest.raises(ModuleError, match=r"(2\.js|large\.mp4).* vanished from"):
+        await bench.apply("sync", **task)
+    shutil.rmtree(dest / ".preflight-partial")
+    assert read_tree(dest) == old
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
@@ -239,7 +313,7 @@ async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
             await bench.apply(module, **task)
     assert not dest.exists()
     await bench.apply(module, **task)
-    assert dest.read_bytes() == FILM + b"12"
+    assert dest.read_bytes() == (bench.folder / "src/new.mp4").read_bytes()
 
 
 async def test_check_tells_new_files_from_changed_ones(bench, task):
