@@ -13,7 +13,7 @@ from preflight_tui.views.cells import abbreviate, cell_width, fit_width
 from preflight_tui.views.clock import format_duration, notable_duration
 from preflight_tui.views.diff import count_changes, diff_lines, not_named_in
 from preflight_tui.views.grid import Cell, Row
-from preflight_tui.views.outcomes import NOT_APPROVED
+from preflight_tui.views.outcomes import NOT_APPROVED, UNCHANGED
 from preflight_tui.views.parts import Part, Parts, label
 from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, Instance, cause
 from preflight_tui.views.reasons import explain
@@ -177,8 +177,8 @@ def _idle_status(store: Store, number: int, available: int) -> Part:
     health = ", healthy" if is_healthy else ""
     if count := store.outline.count_changes(number):
         return f"{count} would change" if store.is_check else f"{count} changed{health}", "would"
-    if store.outcome_of(number, is_over=True) is NOT_APPROVED:
-        return f"{NOT_APPROVED.word}{health}", NOT_APPROVED.style
+    if (outcome := store.outcome_of(number, is_over=True)) in (NOT_APPROVED, UNCHANGED):
+        return f"{outcome.word}{health}", outcome.style
     return f"up to date{health}", "ok"
 
 

@@ -28,6 +28,14 @@ def banner(store: Store) -> Parts:
     return [(f"{plain(errors[-1].summary)}; the run continues", "error")]
 
 
+FAILS_ON_WARNING = "A warning that is set to error fails this run"
+
+
+def fails_on_warning(store: Store) -> bool:
+    """Return whether a warning has become an error. That fails the run, even if no task fails."""
+    return any(entry.level == "error" and entry.code for entry in store.diagnostics)
+
+
 def lines(store: Store) -> list[Parts]:
     """Return one line per group of errors, then one per warning."""
     errors = group_similar(entry for entry in store.diagnostics if entry.level == "error")

@@ -79,22 +79,24 @@ def markdown(
     totals: str = "",
     shortfalls: Sequence[Shortfall] = (),
     left_out: _LeftOut = (),
+    errors: Sequence[str] = (),
     in_full: bool = False,
 ) -> str:
     """Render the failed checks, warnings and changes.
 
     Unless ``in_full``, a report that would not fit a comment loses detail first, then its end.
-    ``left_out`` pairs the names of tasks that did not run with their targets.
+    ``left_out`` pairs the names of tasks that did not run with their targets. ``errors`` have
+    failed the run, but no machine.
     """
     heading = f"## {escape(title[:1000])}\n" + (f"\n{totals}\n" if totals else "")
     last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
     comparer = Comparer(differences)
-    sections = _sections(comparer, warnings, shortfalls, left_out, _Limits(in_full=in_full))
+    sections = _sections(comparer, warnings, shortfalls, left_out, errors, _Limits(in_full=in_full))
     whole = "".join([heading, *sections, last_line])
     if in_full or len(whole) <= MAX_CHARS:
         return whole
     for limits in _CUTS:
-        sections = _sections(comparer, warnings, shortfalls, left_out, limits)
+        sections = _sections(comparer, warnings, shortfalls, left_out, errors, limits)
         if sum(map(len, sections)) <= _CUT_CHARS:
             break
     count = sum(end <= _CUT_CHARS for end in accumulate(map(len, sections)))
@@ -108,6 +110,7 @@ def _sections(
     warnings: Sequence[RunWarning],
     shortfalls: Sequence[Shortfall],
     left_out: _LeftOut,
+    errors: Sequence[str],
     limits: _Limits,
 ) -> list[str]:
     differences = comparer.differences
@@ -122,6 +125,7 @@ def _sections(
         f"\n**{label}** on {limits.targets(targets)}: {limits.targets(names)}\n"
         for names, targets in left_out
     ]
+    failures += [f"\n**error**: {escape(limits.line(one_line(error)))}\n" for error in errors]
     listing = ScriptListing()
     tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]

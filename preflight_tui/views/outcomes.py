@@ -48,7 +48,7 @@ SUCCEEDED = Outcome("succeeded", "ok", "ok")  # whether a command changed anythi
 HEALTHY = Outcome("healthy", "ok", "ok")
 UP_TO_DATE = Outcome("up to date", "ok", "ok")
 OK = Outcome("ok", "ok", "ok")  # any of the five above, where only a run's totals are known
-UNCHANGED = Outcome("unchanged", "muted", "muted")  # a task could not be checked
+UNCHANGED = Outcome("unchanged", "muted", "muted")  # a task could not be checked, or held back
 LEFT_AS_BEFORE = Outcome("left as before", "muted", "muted")
 NO_VERDICT = Outcome("without a health result", "muted", "muted")
 RUNNING_NOW = Outcome("running", "checking", "checking")
@@ -95,6 +95,7 @@ class Outcomes:
         self._is_health_only = False
         self._begun: set[str] = set()
         self._changed: set[str] = set()
+        self._held_back: set[str] = set()
         self._cancelled_paths: set[str] = set()
         self.is_command = False
         """Whether this is a run of ``exec``, of which we cannot tell what it changes."""
@@ -108,6 +109,8 @@ class Outcomes:
                 self._begun.add(event.target)
             case TaskFinished(status="changed"):
                 self._changed.add(event.target)
+            case TaskFinished() if event.held_back:
+                self._held_back.add(event.target)
             case TargetFinished():
                 self.statuses[event.target] = event.status
             case HealthChecked(phase="after" | "soak"):
@@ -144,7 +147,7 @@ class Outcomes:
             return OPEN_HALT
         if Kind.NOT_APPROVED in kinds:
             return NOT_APPROVED
-        return UNCHANGED if Kind.UNDECIDED in kinds else UP_TO_DATE
+        return UNCHANGED if Kind.UNDECIDED in kinds or machine in self._held_back else UP_TO_DATE
 
     def machines(self) -> dict[Outcome, list[str]]:
         """Return the finished machines by their outcome, the good outcomes first."""

@@ -55,6 +55,7 @@ class Waves:
         self.waves: list[Wave] = []
         self.wave_of: dict[str, int] = {}  # in the order in which the targets joined
         self.passed_earlier: set[str] = set()  # a retry does not check their tasks
+        self._held_back: set[str] = set()  # not up to date, although they may need no wave
         self.current = 0
         self.status = RolloutChanged(state="running", wave=1)
         self.judgements: dict[str, TargetJudged] = {}
@@ -104,6 +105,8 @@ class Waves:
                     verdicts[event.target] = event
             case TaskFinished() if event.reason == Reason.HALTED:
                 self.has_stopped_tasks = True
+            case TaskFinished() if event.held_back:
+                self._held_back.add(event.target)
             case TargetFinished() if event.reason == Reason.HALTED:
                 self.untouched[event.target] = None
             case _:
@@ -129,7 +132,7 @@ class Waves:
         text = "nothing to change"
         if count:
             text = f"{count} to change in {pluralize(len(planned.waves), 'wave')}"
-        in_order = set(planned.in_order) - self.passed_earlier
+        in_order = set(planned.in_order) - self.passed_earlier - self._held_back
         verdicts = [self.after[name].verdict for name in in_order if name in self.after]
         unwell = verdicts.count("unhealthy") + verdicts.count("unknown")
         others = {
@@ -252,10 +255,12 @@ class Waves:
                 rows.append(("", [*heading, (state, style.get(state, "muted"))]))
             rows += [(target, self._target_line(target, width)) for target in members]
         if self.planned is not None:
+            in_order = self.planned.in_order
             for title, names in (
                 ("Left out", self._left_out(self.planned)),
                 ("Offline", self.planned.offline),
-                ("Up to date", self.planned.in_order),
+                ("Unchanged", [name for name in in_order if name in self._held_back]),
+                ("Up to date", [name for name in in_order if name not in self._held_back]),
             ):
                 outside = [target for target in names if target not in self.wave_of]
                 rows += self._section(title, outside, width)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from preflight.events import Diagnostic
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.summary import find_problems
@@ -37,6 +38,21 @@ async def test_similar_failures_share_a_line(console: Opener) -> None:
             "▸ ✗ 24 machines   01 fetch the film  refused",
             "  ! pc-04, pc-31  connect            no route to pc-04",
         )
+
+
+@pytest.mark.parametrize(("target", "status"), [("", "ok"), ("pc", "ok"), ("pc", "failed")])
+async def test_a_warning_that_is_an_error_is_a_problem(console: Opener, target, status) -> None:
+    scene = Scene()
+    scene.start(["pc"], [("films", "sync")])
+    scene.contact("pc")
+    scene.end("pc", 0, "ok")
+    scene.emit(Diagnostic(target=target, level="error", code="state_not_kept", summary="disk full"))
+    scene.close("pc", status)
+    scene.finish("failed", 1, **{status: 1})
+    async with console(scene.lines, live=False, size=(80, 24), keys=("6",)) as ui:
+        await ui.sees("A warning that is set to error fails this run: see below.", "disk full")
+        assert "No problems" not in ui.text
+        assert "Problems (0)" not in ui.text
 
 
 async def test_opening_a_problem_filters_to_its_targets(console: Opener) -> None:

@@ -227,7 +227,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     used other content than ``basis`` and ``given`` describe. ``to_send_bytes`` is the most file
     content that its check expected to upload, and ``sent_bytes`` is what it uploaded.
     Of ``to_send_bytes``, reuse and compression are expected to save ``to_save_bytes``, and old
-    versions may reduce another ``to_update_bytes`` by an unknown amount.
+    versions may reduce another ``to_update_bytes`` by an unknown amount. ``held_back`` is the error
+    for which the task has left out a change without failing, so the target is not up to date.
     """
 
     status: Status
@@ -255,6 +256,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     to_update_bytes: int = 0
     to_save_bytes: int = 0
     sent_bytes: int = 0
+    held_back: str = ""
 
 
 def status_word(status: str, *, dry_run: bool) -> str:

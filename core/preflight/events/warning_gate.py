@@ -55,13 +55,14 @@ class WarningGate:
         self.has_error = False
         """Whether the run has reported a warning as an error, which makes it fail."""
         self._pending: dict[str, dict[_Source, WarningError]] = {}  # the first errors, by target
+        self._held_back: dict[tuple[str, str], str] = {}  # the first errors, by target and task
 
     def decide(
         self, event: Diagnostic | PluginWarning, item: int | None = None, *, stops: bool = True
     ) -> Event | None:
         """Return a warning's event as it is, an error in its place, or ``None`` if ignored.
 
-        Unless it ``stops`` its task or target, an error only fails the run.
+        Unless it ``stops`` its task or target, an error only fails the run: see :meth:`held_back`.
         """
         if self.policy.is_ignored(event.code):
             return None
@@ -72,6 +73,8 @@ class WarningGate:
         error = WarningError(event.code, error_text(text, event.code))
         if stops:
             self._pending.setdefault(event.target, {}).setdefault(_Source(event.task, item), error)
+        else:
+            self._held_back.setdefault((event.target, event.task), error.message)
         return Diagnostic(
             target=event.target,
             task=event.task,
@@ -86,6 +89,10 @@ class WarningGate:
         is_warning = isinstance(event, PluginWarning) or event.level == "warning"
         self.has_error |= self.policy.is_error(event.code)
         return self.decide(event) if is_warning else event
+
+    def held_back(self, target: str, task: str) -> str:
+        """Return the error for which a task has left out a change and gone on, if any."""
+        return self._held_back.get((target, task), "")
 
     def task_error(self, target: str, task: str) -> WarningError | None:
         """Take the errors of a task, and return the first."""

@@ -200,6 +200,9 @@ class Ledger(msgspec.Struct, omit_defaults=True):
             self._forget_written_values(previous.step)
         if is_for_unknown_content:
             self._add(replace(entry, incomplete=Cause.SOURCES))
+        elif event.held_back and event.status in ("ok", "changed"):
+            failed = replace(entry, incomplete=Cause.FAILED, error=summarize_error(event.held_back))
+            self._add(replace(failed, differs=_would_change(run, event)))
         elif _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True))
         elif is_complete:

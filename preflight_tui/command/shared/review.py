@@ -53,6 +53,7 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
                     totals=totals,
                     shortfalls=results.shortfalls(),
                     left_out=results.problems.left_out_groups(),
+                    errors=results.loose_errors.lines(),
                     in_full=in_full,
                 )
             )

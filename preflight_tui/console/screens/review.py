@@ -13,6 +13,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.views import review_text as reviewing
+from preflight_tui.views.diagnostics import FAILS_ON_WARNING, fails_on_warning
 from preflight_tui.views.differences import Difference, Differences
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
@@ -68,6 +69,8 @@ class ReviewScreen(ConsoleScreen):
             message = "No changes so far; still checking.", "muted"
             if over and self.store.outcomes.shortfalls():
                 message = "No changes were found, but the check is incomplete.", "warning"
+            elif over and fails_on_warning(self.store):
+                message = f"{FAILS_ON_WARNING}: see the summary.", "error"
             elif over:
                 message = "Nothing would change.", "ok"
             pane.frame("What would change")

@@ -58,7 +58,9 @@ class SummaryScreen(ConsoleScreen):
         problems = summary.find_problems(self.store, app.size.width)
         pane = self.query_one("#problems", ListPane)
         count = sum(len(problem.rows) for problem in problems)
-        pane.frame(f"Problems ({count})", "enter opens" if problems else "")
+        has_count = problems or not diagnostics.fails_on_warning(self.store)
+        title = f"Problems ({count})" if has_count else "Problems"
+        pane.frame(title, "enter opens" if problems else "")
         pane.show([problem.parts for problem in problems] or [self._no_problems_line()])
         notes_pane = self.query_one("#notes", ListPane)
         notes_pane.show([*self._full_reason(problems), *self._notes()])
@@ -101,7 +103,9 @@ class SummaryScreen(ConsoleScreen):
         self.show_body(None)
 
     def _no_problems_line(self) -> Parts:
-        """Return the message for a run without problems, mentioning any unfinished tasks."""
+        """Return the message for an empty list, mentioning any error or unfinished tasks."""
+        if diagnostics.fails_on_warning(self.store):
+            return [(f"{diagnostics.FAILS_ON_WARNING}: see below.", "error")]
         if self.store.grid.finished is None:
             return [("No problems so far.", "ok")]
         app = self.console_app

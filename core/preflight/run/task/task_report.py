@@ -195,6 +195,9 @@ class TaskReport:
         has_fingerprint = self._context.dry_run and (
             self._spec.for_each is not None or not has_no_work
         )
+        held_back = self._context.warning_gate.held_back(self._context.target.name, self._spec.key)
+        if held_back and status == "ok":
+            message = "a change was held back"  # the module has found all else up to date
         self._context.emit(
             TaskFinished(
                 target=self._context.target.name,
@@ -225,6 +228,7 @@ class TaskReport:
                 to_update_bytes=sum(self.to_update_bytes.values()),
                 to_save_bytes=sum(self.to_save_bytes.values()),
                 sent_bytes=self._sent_bytes,
+                held_back=held_back,
             )
         )
         return status

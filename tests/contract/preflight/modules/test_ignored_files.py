@@ -621,6 +621,11 @@ def strict_team(tmp_path, player, warning, **options):
     return sites
 
 
+def state_of(site):
+    (target,) = json.loads(site.run("status", "--output", "json"))
+    return target["state"]
+
+
 def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     anna.run("apply", "site.yml")
@@ -633,10 +638,18 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
         assert "older_version" in report
         assert "Failed on a warning that is set to error. 1 " in report
         assert read_tree(player) == {"a.mp4": b"by stick", "list": b"a.mp4"}
+        assert "up to date" not in report
+        assert state_of(bob) == "failed"
+    assert "sync does not bring back" in " ".join(bob.run("status").split())
     bob.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
     bob.run("apply", "--reviewed", "review.json")
+    assert state_of(bob) == "in_order"
     assert (player / "a.mp4").read_bytes() == b"a.mp4"
     assert "does not bring back" in anna.run("check", "site.yml", code=1)
+    assert state_of(anna) == "failed"
+    anna.write("films/a.mp4", "a.mp4")
+    anna.run("apply", "site.yml")
+    assert state_of(anna) == "in_order"
 
 
 def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
@@ -706,6 +719,7 @@ def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     warning = " ".join(bob.run("apply", "site.yml").split())
     assert "if films is the output of a build, add ignore_warnings: [others_files_del" in warning
     assert "If it holds films or the like, copy the missing files" in warning
+    assert state_of(bob) == "in_order"
     assert "ignored_files_kept" in apply_bundle(bob)
     assert files(player) == {"list", "a.mp4", "b.mp4"}
     bob.run("apply", "site.yml", "--ignore-warning", "others_files_deleted")

@@ -51,6 +51,7 @@ CASES = [
         [HealthChecked(target="a", phase="after", verdict="unknown", reason="no answer")],
     ),
     ("unchanged", "ok", [TaskFinished(**TASK, status="skipped", reason=Reason.CANNOT_TELL)]),
+    ("unchanged", "ok", [TaskFinished(**TASK, status="ok", held_back="an older film")]),
     ("not approved", "ok", [TaskFinished(**TASK, status="skipped", reason=Reason.NOT_APPROVED)]),
     ("up to date", "ok", []),
     ("changed", "ok", [TaskFinished(**TASK, status="changed")]),

@@ -15,6 +15,7 @@ from preflight.events import (
 from preflight.warnings import Warn, WarningPolicy
 from preflight_tui.command.shared.event_text import TextView
 from preflight_tui.command.shared.junit import junit_sink
+from preflight_tui.command.shared.review import markdown_sink
 from preflight_tui.views.warnings import Warnings
 
 
@@ -75,11 +76,13 @@ def test_more_than_three_of_one_name_and_task_are_folded(count, verbose, shown):
     assert (text.count("lamp "), "and 3 more" in text) == (shown, shown == 1)
 
 
-def test_error_of_no_target_is_in_the_report_the_quiet_output_and_junit():
+def test_error_of_no_target_is_in_the_report_the_quiet_output_markdown_and_junit():
     error = Diagnostic(level="error", code="state_not_kept", summary="disk full")
     assert "! disk full" in text_of(error)
     assert "retry" not in text_of(error)
     assert "error  disk full" in text_of(error, quiet=True)
+    play(markdown_sink(out := io.StringIO()), error)
+    assert "**error**: disk full" in out.getvalue()
     play(junit_sink(out := io.StringIO()), error)
     assert '<error type="warning_as_error" message="disk full"' in out.getvalue()
 
