@@ -211,7 +211,7 @@ def test_clock_that_is_ahead_holds_nothing_back():
     assert not history.is_undone_by("mine", "anna", None, {"mine": now_ms()})
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", [13, 16])  # these reach players that never had the version
 async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
     """Each checkout applies its latest export to some players, and the later export wins."""
     random = Random(seed)
