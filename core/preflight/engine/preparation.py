@@ -75,6 +75,7 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
+from preflight.validation.ansible_vault import encrypted_variables
 from preflight.validation.changed_variables import changed_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.lint import lint_playbook
@@ -269,6 +270,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             warnings += lost_become(self.playbook, self.project, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
+        warnings += encrypted_variables(self.playbook, self.project, self.plans)
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )

@@ -120,6 +120,8 @@ def plan(
         )
 
     targets, joiner = PlaybookTargets(playbook, project), TextJoiner()
+    roles = (action.role for action in actions_of(playbook.tasks) if action.role)
+    role_defaults = {name for role in roles for name in role.defaults}
     by_tasks: dict[int, TargetPlan] = {}
     ansible_texts: dict[int, str] = {}
     plans: list[TargetPlan] = []
@@ -128,7 +130,7 @@ def plan(
         if (common := by_tasks.get(id(tasks))) is None:
             common = by_tasks[id(tasks)] = common_plan(host, tasks)
             ansible_texts[id(tasks)] = _texts_with_ansible_names(common, playbook.plugins)
-        scope = merge_vars(project, host, variables, valid)
+        scope = merge_vars(project, host, variables, valid, role_defaults)
         templates = [text for text in map(joiner.of, scope.values()) if "{{" in text]
         needs_facts = common.needs_facts or any(map(_mentions_facts, templates))
         texts = (ansible_texts[id(tasks)], *templates)

@@ -19,6 +19,11 @@ _PASSWORDS = ("ansible_become_pass", "ansible_sudo_pass")
 _OFF = ("false", "no", "off", "0")
 
 
+def is_become_variable(name: str) -> bool:
+    """Return whether Ansible uses a variable to get root rights."""
+    return name.startswith(_PREFIXES)
+
+
 def lost_become(
     playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
 ) -> list[NamedWarning]:
@@ -26,7 +31,7 @@ def lost_become(
     found: dict[str, NamedWarning] = {}
     for layer in project.variables.foreign:
         for name, locate in layer.locations.items():
-            if name in found or not name.startswith(_PREFIXES):
+            if name in found or not is_become_variable(name):
                 continue
             if advice := _advice(name, layer.values[name], playbook, plans):
                 problem = locate(f"{name} is not carried over: {advice}")

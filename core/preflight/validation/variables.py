@@ -17,6 +17,7 @@ from preflight.errors import Problem
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
+from preflight.project.ansible_vault import ENCRYPTED, encrypted_message
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.suggest import did_you_mean
@@ -75,6 +76,7 @@ def undefined_vars(
     for key, (_, paths) in needed.items():
         all_needed[scope_of[key]] |= paths
     missing: dict[tuple[str, str], list[str]] = {}
+    encrypted: set[tuple[str, str]] = set()  # those of ``missing`` that are from Ansible Vault
     for plan in plans:
         scopes = {scope: _inside(action, _defined(plan)) for scope, action in actions.items()}
         if not any(any(_undefined(scopes[scope], paths)) for scope, paths in all_needed.items()):
@@ -86,6 +88,8 @@ def undefined_vars(
             defined = defined | dict.fromkeys(results.values()) if results else defined
             for name in _undefined(defined, needed[key][1]):
                 missing.setdefault((key, name), []).append(plan.host.name)
+                if _value(defined, tuple(name.split("."))) == ENCRYPTED:
+                    encrypted.add((key, name))
     target_count = len(plans)
     uses: dict[str, list[Problem]] = {}
     for (key, name), hosts in missing.items():
@@ -103,6 +107,8 @@ def undefined_vars(
         hint = _role_hint(playbook, step, name) or hint
         hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
         message = f"vars.{name} is not defined{where}{hint}"
+        if (key, name) in encrypted:
+            message = encrypted_message(f"vars.{name}{where}")
         path = tuple(name.split("."))
         file = next((file for file in files.get(key, ()) if path in file.needs), None)
         problem = file.problem(message, file.line_of(name)) if file else step.problem(message)
@@ -380,7 +386,7 @@ def _undefined(scope: dict[str, object], needed: Collection[tuple[str, ...]]) ->
     while pending:
         path = pending.pop()
         value = _value(scope, path)
-        if value is _MISSING:
+        if value is _MISSING or value == ENCRYPTED:
             yield ".".join(path)
         elif isinstance(value, str) and not check_template(value):
             nested = required_vars(value) - seen

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.inventory.ansible_yaml import is_encrypted
+from preflight.project.ansible_vault import encrypted_message, is_encrypted
 from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.nested import texts_in
@@ -153,7 +153,10 @@ class AnsibleLogin:
             problem = self._locator(name)(f"{_PREFIX}{name} is not carried over: {exc}; {fix}")
             if is_needed:
                 raise ConfigError([problem]) from None
-            if not is_encrypted(value):  # that has its own warning
+            if is_encrypted(value):
+                problem = self._locator(name)(encrypted_message(_PREFIX + name))
+                self.warnings.append(Warn.ANSIBLE_VAULT.about(problem))
+            else:
                 self.warnings.append(Warn.ANSIBLE_SETTING_LOST.about(problem))
             return ""
 
@@ -223,13 +226,14 @@ def lost_variables(layers: Iterable[Layer], *, connects: bool) -> Iterator[Named
                 yield warning.at(locate(""))
 
 
+def is_connection_variable(name: str) -> bool:
+    """Return whether Ansible uses a variable to reach a host."""
+    return name.startswith(_PREFIX) and name.removeprefix(_PREFIX) in _KNOWN
+
+
 def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
-    if is_encrypted(value):
-        hint = "run preflight secret encrypt NAME, and write secret:NAME"
-        text = f"{name} is encrypted with Ansible Vault and stays undefined: {hint}"
-        return Warn.ANSIBLE_VAULT.saying(text)
     lost = Warn.ANSIBLE_SETTING_LOST.saying
-    if name.startswith(_PREFIX) and name.removeprefix(_PREFIX) in _KNOWN:
+    if is_connection_variable(name):
         return None if connects else lost(f"{name} has no effect: set this among the host's fields")
     if connects and any("{%" in text for text in texts_in(value)):
         text = f"{name} uses {{% … %}}, which stays text in a variable: write it with {{{{ }}}}"

@@ -11,13 +11,12 @@ import yaml
 from yaml.constructor import SafeConstructor
 from yaml.resolver import Resolver
 
-from preflight.project.nested import KeyPath, as_dict, as_list
+from preflight.project.ansible_vault import ENCRYPTED
+from preflight.project.nested import KeyPath
 from preflight.project.parsing.source import PLAIN, Builder, Source
 from preflight.warnings import NamedWarning, Warn
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"
-ENCRYPTED = f"{VAULT_HEADER} (not readable)"
-"""Stands for a value with the tag ``!vault``."""
 
 _CONVERTED = ("null", "bool", "int", "float")  # dates stay text
 _OCTAL = re.compile(r"0[0-9_]+")
@@ -25,7 +24,15 @@ _BASE_60 = re.compile(r"[1-9][0-9]*(?::[0-5]?[0-9])+")
 _resolve = cast("Callable[[type, str, tuple[bool, bool]], str]", Resolver().resolve)  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
 
 
-class AnsibleBuilder(Builder):
+class VaultBuilder(Builder):
+    """Accepts the tag ``!vault``, for files that Ansible may read too."""
+
+    def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Return the value of a scalar, or the marker for an encrypted one."""
+        return ENCRYPTED if node.tag == "!vault" else super().value_of(node, path)
+
+
+class AnsibleBuilder(VaultBuilder):
     """Reads ``yes`` as true, ``1.10`` as 1.1, and keys of any type as text.
 
     ``0644`` stays text: as the number 420, a ``mode`` would mean something else here.
@@ -34,8 +41,6 @@ class AnsibleBuilder(Builder):
     def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
         """Return the value of a scalar, which may have one of Ansible's tags."""
         text: str = node.value
-        if node.tag == "!vault":
-            return ENCRYPTED
         if node.tag == "!unsafe":
             return text.replace("{{", "{{ '{{' }}")
         if node.tag != PLAIN:
@@ -74,8 +79,3 @@ def is_portable(value: object) -> bool:
     if isinstance(value, float):
         return math.isfinite(value)
     return abs(value) < 2**63 if isinstance(value, int) else isinstance(value, str | None)
-
-
-def is_encrypted(value: object) -> bool:
-    """Return whether a value is, or contains, one that Ansible Vault encrypted."""
-    return value is ENCRYPTED or any(map(is_encrypted, as_dict(value).values() or as_list(value)))

@@ -15,18 +15,19 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, ProblemT, sort_problems
+from preflight.project.ansible_vault import is_encrypted
 from preflight.project.inventory.ansible_connection import (
     PASSWORDS,
     AnsibleLogin,
     UnreachableError,
     lost_variables,
 )
-from preflight.project.inventory.ansible_yaml import AnsibleBuilder, is_encrypted
+from preflight.project.inventory.ansible_yaml import AnsibleBuilder, VaultBuilder
 from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, HostEntry, make_hosts
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.variable_files import FOLDERS, Layer, Locate, VariableFiles
 from preflight.project.nested import KeyPath
-from preflight.project.parsing.source import Builder, Source
+from preflight.project.parsing.source import Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.templating.scope import REFERENCE
@@ -94,7 +95,8 @@ class _Assembly:
             from preflight.project.inventory.ansible_file import read_ansible_inventory
 
             self._ansible = read_ansible_inventory(self._hosts_file)
-        self._files = VariableFiles(folder, Builder if self._ansible is None else AnsibleBuilder)
+        builder = VaultBuilder if self._ansible is None else AnsibleBuilder
+        self._files = VariableFiles(folder, builder)
         imported = [name for name in self._ansible.groups if name != "all"] if self._ansible else []
         self._groups = dict.fromkeys([*raw.groups, *imported])
 
@@ -189,14 +191,16 @@ class _Assembly:
             layer = self._own_layer(f"group {name}", group.vars if group else {}, ("groups", name))
             groups.setdefault(name, []).append(layer)
         values = (item for layer in foreign for item in layer.values.items())
+        hosts = ansible.hosts if ansible else {}
         return InventoryVariables(
             everywhere=everywhere,
             groups=groups,
             group_files=group_files,
             host_files=host_files,
-            ansible_hosts=frozenset(ansible.hosts if ansible else ()),
+            ansible_hosts=frozenset(hosts),
             encrypted=frozenset(name for name, value in values if is_encrypted(value)),
             foreign=foreign,
+            own_locations={name: host.vars.locations for name, host in hosts.items()},
         )
 
     def _own_layer(self, name: str, values: dict[str, object], path: KeyPath) -> Layer:

@@ -22,10 +22,10 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
+from preflight.project.ansible_vault import without_partial_lists
 from preflight.project.inventory.ansible_connection import PASSWORDS
-from preflight.project.inventory.ansible_yaml import is_encrypted
 from preflight.project.inventory.hosts import LOCALHOST, Host
-from preflight.project.inventory.variable_files import Layer
+from preflight.project.inventory.variable_files import Layer, Locate
 
 _ByName = Mapping[str, Sequence[Layer]]
 
@@ -47,12 +47,11 @@ class InventoryVariables(msgspec.Struct, frozen=True, kw_only=True):
     ansible_hosts: frozenset[str] = frozenset()
     encrypted: frozenset[str] = frozenset()
     foreign: Sequence[Layer] = ()
+    own_locations: Mapping[str, dict[str, Locate]] = {}  # of the Ansible hosts' own variables
 
     def of(self, host: Host) -> list[tuple[str, Mapping[str, object]]]:
         """Return a host's named layers, lowest precedence first, ready to be merged key by key."""
-        is_ansible = host.name in self.ansible_hosts and host is not LOCALHOST
-        own = Layer(f"target {host.name}", host.vars)
-        layers = self.layers(host.name, host.groups, own, like_ansible=is_ansible)
+        is_ansible, layers = self._is_ansible(host), self.layers_of(host)
         if not self.ansible_hosts and not self.encrypted:
             return [(layer.name, layer.values) for layer in layers]
         winners = {name: value for layer in layers for name, value in layer.values.items()}
@@ -60,17 +59,27 @@ class InventoryVariables(msgspec.Struct, frozen=True, kw_only=True):
         def is_merged(name: str, value: object) -> bool:
             if name in PASSWORDS:  # it becomes the host's password instead
                 return False
-            # A value from Ansible Vault cannot be read, and must not reveal one that it overrides.
-            if name in self.encrypted and (is_encrypted(value) or is_encrypted(winners[name])):
-                return False
             if is_ansible and isinstance(value, dict):  # Ansible replaces a map as a whole
                 return value is winners[name]
             return True
 
-        return [
-            (layer.name, {key: item for key, item in layer.values.items() if is_merged(key, item)})
-            for layer in layers
-        ]
+        def merged_values(layer: Layer) -> dict[str, object]:
+            return {
+                name: without_partial_lists(value) if name in self.encrypted else value
+                for name, value in layer.values.items()
+                if is_merged(name, value)
+            }
+
+        return [(layer.name, merged_values(layer)) for layer in layers]
+
+    def layers_of(self, host: Host) -> list[Layer]:
+        """Return a host's layers as they are written, lowest precedence first."""
+        locations = self.own_locations.get(host.name, {})
+        own = Layer(f"target {host.name}", host.vars, locations)
+        return self.layers(host.name, host.groups, own, like_ansible=self._is_ansible(host))
+
+    def _is_ansible(self, host: Host) -> bool:
+        return host.name in self.ansible_hosts and host is not LOCALHOST
 
     def layers(
         self, name: str, groups: Sequence[str], own: Layer, *, like_ansible: bool

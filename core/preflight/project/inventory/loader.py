@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -10,6 +10,7 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ConfigError, Problem, sort_problems
+from preflight.project.ansible_vault import ENCRYPTED, encrypted_paths
 from preflight.project.inventory.assembly import RawInventory, read_inventory
 from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host
 from preflight.project.inventory.layers import InventoryVariables
@@ -22,7 +23,7 @@ from preflight.project.schema import Violation, convert, violations
 from preflight.project.selection import Selection, is_pattern, matches_any
 from preflight.project.settings import ProjectSettings, SecretsConfig
 from preflight.project.untemplated import literal_templates
-from preflight.project.variables import merge_into, parse_override
+from preflight.project.variables import merge_into, parse_override, value_at
 from preflight.project.warning_names import unknown_warning
 from preflight.project.watch import WatchConfig, without_addresses
 from preflight.warnings import Level, NamedWarning, Warn, WarningPolicy
@@ -282,12 +283,18 @@ def _no_match_message(project: Project, name: str) -> str:
 
 
 def merge_vars(
-    project: Project, host: Host, playbook: Mapping[str, object], overrides: Sequence[str]
+    project: Project,
+    host: Host,
+    playbook: Mapping[str, object],
+    overrides: Sequence[str],
+    role_defaults: Collection[str] = (),
 ) -> dict[str, object]:
     """Return a host's variables. Maps are merged key by key; other values are replaced.
 
     Precedence, lowest first: project, inventory, the host's groups in order, the host,
     ``preflight.project`` and ``preflight.environment``, the playbook, ``-e``.
+
+    A variable from Ansible Vault is left out, unless it must hide one of the ``role_defaults``.
     """
     merged: dict[str, object] = {}
     for _, layer in layers_of(project, host):
@@ -295,14 +302,32 @@ def merge_vars(
     merge_into(merged, playbook)
     for text in overrides:
         merge_into(merged, parse_override(text, merged))
+    for name in project.variables.encrypted.difference(role_defaults):
+        if merged.get(name) == ENCRYPTED:
+            del merged[name]
     return merged
 
 
 def layers_of(project: Project, host: Host) -> list[tuple[str, Mapping[str, object]]]:
     """Return a host's named variable layers from the project, lowest precedence first."""
     metadata = {"project": project.project, "environment": project.environment}
-    return [
-        ("project", project.vars),
-        *project.variables.of(host),
-        ("preflight", {"preflight": metadata}),
-    ]
+    layers = [("project", project.vars), *project.variables.of(host)]
+    if project.variables.encrypted and (stand_ins := _stand_ins(project, layers)):
+        layers.append(("project", stand_ins))
+    return [*layers, ("preflight", {"preflight": metadata})]
+
+
+def _stand_ins(
+    project: Project, layers: Iterable[tuple[str, Mapping[str, object]]]
+) -> dict[str, object]:
+    """Return the project's values for those from Ansible Vault. Only we read ``preflight.yml``."""
+    merged: dict[str, object] = {}
+    for _, layer in layers:
+        merge_into(merged, layer)
+    stand_ins: dict[str, object] = {}
+    for path in encrypted_paths(merged):
+        if (value := value_at(project.vars, path)) is not None:
+            for key in reversed(path):
+                value = {key: value}
+            merge_into(stand_ins, as_dict(value))
+    return stand_ins

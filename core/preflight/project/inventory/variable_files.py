@@ -11,6 +11,7 @@ from typing import TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem
+from preflight.project.ansible_vault import VAULT_ADVICE
 from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
 from preflight.project.nested import as_dict
 from preflight.project.parsing.source import Builder, Source, parse_source, read_text
@@ -112,13 +113,9 @@ class VariableFiles:
         try:
             text = read_text(path)
             if text.startswith(VAULT_HEADER):
-                hint = "store its values with preflight secret encrypt, and refer to them"
-                self._warn(
-                    Warn.ANSIBLE_VAULT.saying(
-                        f"is encrypted with Ansible Vault and is not read: {hint}"
-                    ),
-                    path,
-                )
+                hint = f"for each of its values, {VAULT_ADVICE}"
+                message = f"is encrypted with Ansible Vault and is not read: {hint}"
+                self._warn(Warn.ANSIBLE_VAULT.saying(message), path)
                 return layer
             source = parse_source(str(path), text, self._builder)
         except ConfigError as exc:

@@ -18,6 +18,7 @@ import yaml
 from yaml.reader import ReaderError
 
 from preflight.errors import ConfigError, Problem
+from preflight.project.ansible_vault import VAULT_ADVICE
 from preflight.project.nested import KeyPath
 from preflight.project.parsing.syntax import (
     MAX_DEPTH,
@@ -268,6 +269,8 @@ class Builder:
             return scalar(node.value)
         if node.tag == f"{_TAG}str":
             return node.value
+        if node.tag == "!vault":
+            return self._report(f"the tag !vault is not supported: {VAULT_ADVICE}", node, path)
         if not node.value:  # probably an unquoted password, so do not repeat it
             return self._report("a value that starts with ! needs quotes", node, path)
         return self._report(f"the tag {node.tag.removeprefix(_TAG)} is not supported", node, path)

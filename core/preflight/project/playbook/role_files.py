@@ -12,7 +12,8 @@ from pathlib import Path
 
 import yaml
 
-from preflight.project.inventory.ansible_yaml import AnsibleBuilder, is_encrypted
+from preflight.project.ansible_vault import without_partial_lists
+from preflight.project.inventory.ansible_yaml import AnsibleBuilder
 from preflight.project.inventory.variable_files import VariableFiles
 from preflight.project.nested import KeyPath
 from preflight.project.parsing.source import Source
@@ -65,12 +66,7 @@ class RoleFiles:
         variables: dict[str, object] = {}
         for layer in files.layers(main):
             for name, value in layer.values.items():
-                variables[name] = value
-                if is_encrypted(value):
-                    del variables[name]  # nor may an earlier file's value take its place
-                    hint = "store it with preflight secret encrypt NAME, and write secret:NAME"
-                    message = f"is encrypted with Ansible Vault and is not read: {hint}"
-                    self.warnings.append(Warn.ANSIBLE_VAULT.about(layer.locations[name](message)))
+                variables[name] = without_partial_lists(value)
         self.sources += files.sources
         if folder.name == "defaults":
             self.default_sources += files.sources

@@ -8,6 +8,7 @@ from typing import cast
 from jinja2 import UndefinedError
 
 from preflight.errors import PreflightError
+from preflight.project.ansible_vault import ENCRYPTED, encrypted_message
 from preflight.project.templating.inputs import Inputs
 from preflight.project.templating.scope import template_error
 from preflight.project.templating.values import Missing, as_text
@@ -34,6 +35,8 @@ class VarResolver:
             return LazyMap(cast("dict[str, object]", raw), path, self)
         if not isinstance(raw, str | list):
             return raw
+        if raw == ENCRYPTED:
+            return Missing(path=path, cause=encrypted_message(path))
         if path in self._stack:
             cycle = [*self._stack[self._stack.index(path) :], path]
             raise template_error(f"circular variable reference: {' -> '.join(cycle)}")

@@ -95,7 +95,6 @@ def test_an_encrypted_value_never_falls_back_to_another(tmp_path: Path) -> None:
     variables = merge_vars(project, project.hosts[0], {}, ())
     del variables["preflight"]
     assert variables == {"mode": "0644", "raw": "{{ '{{' }} x }}"}
-    assert warnings(project)[0].startswith("5: pin is encrypted with Ansible Vault")
 
 
 def test_preflight_yml_adds_hosts_groups_and_credentials(tmp_path: Path) -> None:
