@@ -22,7 +22,7 @@ from preflight.advice import Advice
 
 _Struct = TypeVar("_Struct", bound=msgspec.Struct)
 
-_IGNORING = "set '{warning}: ignore' under warnings in preflight.yml"
+_IGNORING = "set '{warning}: ignore' under warnings in preflight.yml until that is done"
 _NAMING = "name {name} among the variables on the Playbooks tab"
 _WAYS = {
     Advice.APPLY_IGNORING: "an apply that ignores the warning {warning}",

@@ -119,30 +119,41 @@ class LooseErrors:
     """An event sink for the warnings set to ``error`` that no failed task or target quotes."""
 
     def __init__(self) -> None:
-        self._first: dict[str, dict[tuple[str, str], str]] = {}  # by target, then task and name
+        self._texts: dict[str, dict[tuple[str, str], list[str]]] = {}  # by target, task and name
 
     def __call__(self, event: Event) -> None:
         match event:
             case Diagnostic(level="error") if event.code:
-                errors = self._first.setdefault(event.target, {})
-                errors.setdefault((event.task, event.code), event.summary)
-            case TaskFinished(status="failed") | TargetFinished() if event.target in self._first:
+                errors = self._texts.setdefault(event.target, {})
+                errors.setdefault((event.task, event.code), []).append(event.summary)
+            case TaskFinished(status="failed") | TargetFinished() if event.target in self._texts:
                 cause = event.error if isinstance(event, TaskFinished) else event.message
-                errors = self._first[event.target].items()
-                self._first[event.target] = {key: text for key, text in errors if text not in cause}
+                errors = self._texts[event.target].items()
+                self._texts[event.target] = {
+                    key: each for key, each in errors if each[0] not in cause
+                }
             case _:
                 pass
 
     def lines(self) -> list[str]:
         """Return each error after its targets, if it has any. The text is not sanitized."""
         targets: dict[str, dict[str, None]] = {}
-        for target, errors in sorted(self._first.items()):
-            for text in errors.values():
-                targets.setdefault(text, {}).update({target: None} if target else {})
+        for target, errors in sorted(self._texts.items()):
+            for (_, name), texts in errors.items():
+                for text in _with_repeats_counted(list(dict.fromkeys(texts)), name):
+                    targets.setdefault(text, {}).update({target: None} if target else {})
         return [
             f"{join_truncated(list(names), _MAX_NAMES)}: {text}" if names else text
             for text, names in targets.items()
         ]
+
+
+def _with_repeats_counted(texts: list[str], name: str) -> list[str]:
+    """Shorten a task's errors of one name as :func:`folded` shortens its warnings."""
+    first, *repeats = texts
+    if len(repeats) <= _MAX_REPEATS:
+        return texts
+    return [first, named_text(f"and {len(repeats)} more, which the run's log shows", name)]
 
 
 def around_name(target: str, text: str) -> list[str]:

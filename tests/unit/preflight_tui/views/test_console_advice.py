@@ -68,7 +68,7 @@ def test_each_advice_loses_its_flag_and_keeps_the_text_around_it(advice):
 
 def test_the_console_s_way_has_the_values_of_the_advice():
     text = for_console(Advice.IGNORE_WARNING.format(warning="newer_commit") + ".")
-    assert text == "set 'newer_commit: ignore' under warnings in preflight.yml."
+    assert text == "set 'newer_commit: ignore' under warnings in preflight.yml until that is done."
 
 
 def test_an_event_is_reworded_but_the_output_of_a_task_is_not():

@@ -16,7 +16,7 @@ from preflight.warnings import Warn, WarningPolicy
 from preflight_tui.command.shared.event_text import TextView
 from preflight_tui.command.shared.junit import junit_sink
 from preflight_tui.command.shared.review import markdown_sink
-from preflight_tui.views.warnings import Warnings
+from preflight_tui.views.warnings import LooseErrors, Warnings
 
 
 def described(*events):
@@ -90,3 +90,17 @@ def test_error_of_no_target_is_in_the_report_the_quiet_output_markdown_and_junit
 def test_warnings_about_a_playbook_come_in_line_order():
     found = [Warn.MISREAD_VALUE.about(Problem("odd", file="p.yml", line=n)) for n in (9, 2)]
     assert [each.line for each in WarningPolicy().sift(found)] == [2, 9]
+
+
+@pytest.mark.parametrize(
+    ("films", "lines"),
+    [
+        ("aba", ["p1: a", "p1: b"]),
+        ("abcd", ["p1: a", "p1: and 3 more, which the run's log shows [older_version]"]),
+    ],
+)
+def test_the_report_hides_no_error_of_a_task_that_went_on(films, lines):
+    errors = LooseErrors()
+    for film in films:
+        errors(Diagnostic(target="p1", task="t", level="error", code="older_version", summary=film))
+    assert errors.lines() == lines
