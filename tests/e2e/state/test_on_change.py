@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -96,7 +95,7 @@ def test_handler_skipped_by_tags_stays_due(site: Path) -> None:
     (site / "site.yml").write_text(text, encoding="utf-8")
     tagged = preflight(site, "apply", "site.yml", "--skip-tags", "late")
     assert tagged.code == 0
-    assert "is due, but the tags leave it out" in tagged.out + tagged.err
+    assert "due, but left out by the tags" in tagged.out + tagged.err
     assert take_log(site) == ["stop", "start"]
     assert preflight(site, "apply", "site.yml").code == 0
     assert take_log(site) == ["told"]
@@ -147,9 +146,18 @@ def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_pat
     probe = sh("true") | {"register": "probe", "tags": "late"}
     tasks = [task | {"name": name} for name, task in handlers.items()]
     site.playbook(CONFIGURE, probe, *tasks, vars={"testing": True})
-    for _ in range(2):
-        warned = re.findall(r"(\S+) is due, but", site.apply("--skip-tags", "late"))
-        assert set(warned) == {name for name in handlers if name.startswith("on-")}
+    for command in ("check", "apply", "check", "apply"):
+        output = site.run(command, "site.yml", "--skip-tags", "late")
+        assert output.count(NOT_RUN) == 1
+        assert "tasks 'on-variable', 'on-fact', 'on-item' and 1 more: due" in output
+
+
+def test_handler_with_the_tags_of_its_cause_follows_it(tmp_path: Path) -> None:
+    site = Site(tmp_path)
+    site.playbook(CONFIGURE | {"tags": "conf"}, RESTART | {"tags": ["late", "conf"]})
+    for command in ("check", "apply", "apply"):
+        assert NOT_RUN not in site.run(command, "site.yml", "--tags", "conf")
+    assert site.read("log") == "restarted\n"
 
 
 def test_waves_do_not_warn_of_a_handler_whose_condition_is_false(tmp_path: Path) -> None:

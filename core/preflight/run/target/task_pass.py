@@ -30,6 +30,10 @@ from preflight.run.task.results import absent_results, with_earlier_changes
 from preflight.run.task.task_run import TaskRun, resolve_task
 from preflight.warnings import NamedWarning, Warn
 
+_LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying(
+    "due, but left out by the tags: apply without them, or give a handler the tags of its causes"
+)
+
 
 class TaskPass:
     """``rendered`` has, by task index, the inputs that were rendered ahead."""
@@ -47,12 +51,15 @@ class TaskPass:
         self._prefetcher = CheckPrefetcher(context, plan, rendered)
         self._unapplied: set[Touch] = set()
         self._unfinished = UnfinishedWork()
+        self._left_out: list[NamedWarning] = []
         context.results.update(absent_results(plan.tasks, plan.earlier_statuses))
 
     async def run(self) -> None:
         if self.context.state:
             self._unfinished = await self.context.state.unfinished(self._name)
         await self._run_tasks()
+        for warning in self.context.warning_gate.policy.visible(self._left_out):
+            self.context.emit(warning_event(warning, self._name))
 
     async def _run_tasks(self) -> None:
         for index, spec in enumerate(self._plan.tasks):
@@ -101,13 +108,8 @@ class TaskPass:
         path = f"{self._name}/{spec.key}"
         request = self.context.control.request_for(path)
         if spec.key in self._plan.skipped_by_tag:
-            if not self.context.dry_run and self._would_run_without_tags(task_run, spec):
-                self._warn(
-                    spec,
-                    Warn.ON_CHANGE_NOT_RUN.saying(
-                        f"{spec.key} is due, but the tags leave it out: apply without them"
-                    ),
-                )
+            if self._would_run_without_tags(task_run, spec):
+                self._note_left_out(spec)
             return task_run.skip(Reason.TAG_FILTERED)
         if request is not None:
             return task_run.stopped(Stopped(request, "nothing_running"))
@@ -122,6 +124,14 @@ class TaskPass:
         # A condition may be false only because the tags have also left out a result that it reads.
         lacks_results = not self._plan.skipped_by_tag.isdisjoint(spec.reads)
         return lacks_results or not task_run.is_switched_off()
+
+    def _note_left_out(self, spec: TaskSpec) -> None:
+        """Keep a handler for one warning about them all. An error must fail its task at once."""
+        warning = spec.warning(_LEFT_OUT)
+        if self.context.warning_gate.policy.is_error(warning.name):
+            self._warn(spec, warning)
+        else:
+            self._left_out.append(warning)
 
     def _half_applied(self, spec: TaskSpec) -> PartialApply | None:
         """Return how far an earlier run got, as the state or else the retried run has it."""
