@@ -23,6 +23,7 @@ from preflight.project.templating.references import (
     mentioned_paths,
     operands,
     optional_names,
+    required_paths,
     unknown_facts,
 )
 from preflight.project.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
@@ -64,13 +65,15 @@ def always_true(
                 yield from _whole_result(lookup_path(node), results)
 
 
-def unknown_fields(
-    condition: str, names: tuple[str, ...], results: Mapping[str, str]
-) -> Iterator[str]:
-    """Warn about fields that a built-in module never returns, such as those of Ansible."""
+def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
+    """Warn about fields that a built-in module never returns, such as those of Ansible.
+
+    A param may provide for a missing field, as with ``default``. A condition that does is constant.
+    """
     if not results:
         return
-    for name, *fields in sorted(read_paths(Text(condition, names, condition=True))):
+    paths = read_paths(text) if text.condition else filter(None, required_paths(_tree(text)))
+    for name, *fields in sorted(paths):
         module = results.get(name, "")
         if module == "stat":
             fields = fields[1:] if fields[:1] == ["stat"] else fields

@@ -15,6 +15,7 @@ from preflight.project.parsing.source import PLAIN, Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import BACKSLASH_HINT
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
+from preflight.project.playbook.used_vars import Text
 from preflight.project.templating.scope import REFERENCE
 from preflight.warnings import NamedWarning, Warn
 
@@ -49,7 +50,7 @@ def lint_playbook(
     yield from _never_tags(playbook)
     modules = {task.key: task.module for task in playbook.tasks}
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
-        yield from map(step.warning, dict.fromkeys(_condition_warnings(step, modules)))
+        yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
         module = step.module if isinstance(step, TaskSpec) else ""
         yield from map(step.warning, inline_tags(_argument_texts(step), module))
@@ -93,9 +94,10 @@ def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:
             yield step.warning(warning)
 
 
-def _condition_warnings(
+def _expression_warnings(
     step: TaskSpec | Action, modules: Mapping[str, str]
 ) -> Iterator[NamedWarning]:
+    """Warn about constant conditions, and about fields that the results of other tasks lack."""
     conditions = [step.when] if isinstance(step.when, str) else []
     names: tuple[str, ...] = ()
     results: dict[str, str] = {}
@@ -104,11 +106,16 @@ def _condition_warnings(
         conditions += as_dict(step.params.get("that")) if step.module == "assert" else ()
         names = step.item_names
         results = {name: modules.get(key, "") for key, name in step.reads.items()}
-    for condition in conditions:
-        from preflight.validation.conditions import always_true, unknown_fields
+    if not (conditions or results):
+        return
+    from preflight.validation.conditions import always_true, unknown_fields
 
+    for condition in conditions:
         yield from map(Warn.CONSTANT_CONDITION.saying, always_true(condition, names, results))
-        yield from map(Warn.UNDEFINED_NAME.saying, unknown_fields(condition, names, results))
+    texts = [Text(condition, names, condition=True) for condition in conditions]
+    texts += (Text(text, names) for text in _argument_texts(step) if "{{" in text)
+    for text in texts:
+        yield from map(Warn.UNDEFINED_NAME.saying, unknown_fields(text, results))
 
 
 def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:

@@ -32,6 +32,7 @@ from preflight.project.templating.limits import (
     metered,
 )
 from preflight.project.templating.list_filters import listed
+from preflight.project.templating.results import Result
 from preflight.project.templating.values import (
     Missing,
     as_map,
@@ -206,7 +207,8 @@ def _missing(obj: object, key: object) -> Missing:
     fields = as_map(obj)
     if fields is not None:
         path = cast("str", getattr(fields, "path", "the map"))
-        return Missing(path=f"{path}.{key}", candidates=list(fields))
+        advice = f": the result has only {', '.join(obj)}" if isinstance(obj, Result) else ""
+        return Missing(path=f"{path}.{key}", candidates=list(fields), advice=advice)
     if isinstance(obj, list | tuple):
         return Missing(path=f"item {key} of a list of {len(cast('list[object]', obj))}")
     kind = {"str": "a string", "int": "a number", "float": "a number"}

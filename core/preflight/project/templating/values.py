@@ -30,10 +30,11 @@ class Missing(StrictUndefined):
     """An undefined value that remembers its ``path`` for the error message.
 
     ``candidates`` are names to suggest instead. ``cause`` replaces the message for a variable that
-    exists but refers to an undefined one. The positional arguments are those that Jinja passes.
+    exists but refers to an undefined one. ``advice`` follows the message if no name is close.
+    The positional arguments are those that Jinja passes.
     """
 
-    __slots__ = ("candidates", "cause", "path")
+    __slots__ = ("advice", "candidates", "cause", "path")
 
     def __init__(
         self,
@@ -45,12 +46,14 @@ class Missing(StrictUndefined):
         path: str = "",
         candidates: Iterable[str] = (),
         cause: str = "",
+        advice: str = "",
     ) -> None:
         self.path = path or str(name)
         self.candidates = candidates
         self.cause = cause
+        self.advice = advice
         # Suggestions are slow and `default` never needs them, so build the error only on failure.
-        make_error = partial(_undefined_error, self.path, candidates, cause)
+        make_error = partial(_undefined_error, self.path, candidates, cause, advice)
         super().__init__(hint, obj, name, cast("type[UndefinedError]", make_error))
 
     def child(self, key: object) -> Missing:
@@ -59,17 +62,17 @@ class Missing(StrictUndefined):
             return self
         is_name = " " not in self.path  # as opposed to 'item 3 of a list of 2'
         path = f"{self.path}.{key}" if is_name else f"{key!r} of {self.path}"
-        return Missing(path=path, candidates=self.candidates)
+        return Missing(path=path, candidates=self.candidates, advice=self.advice)
 
     def fail(self) -> NoReturn:
         """Raise the error that names the undefined value."""
-        raise _undefined_error(self.path, self.candidates, self.cause)
+        raise _undefined_error(self.path, self.candidates, self.cause, self.advice)
 
 
 def _undefined_error(
-    path: str, candidates: Iterable[str], cause: str, *_: object
+    path: str, candidates: Iterable[str], cause: str, advice: str, *_: object
 ) -> UndefinedError:
-    hint = did_you_mean(path.rpartition(".")[2], candidates)
+    hint = did_you_mean(path.rpartition(".")[2], candidates) or advice
     if not hint and path.startswith("vars."):
         hint = hint_for(path.split(".")[1:])
     if not hint and path.startswith("env."):
