@@ -127,6 +127,9 @@ async def test_user_replaces_groups_and_membership_adds_one(bench, machine):
     await follow(bench, "win_group_membership")
     assert machine["users"]["guide"]["member"] == ["S-1-5-32-544", "S-1-5-32-545"]
     await follow(bench, "win_user", ("{{ guide_password }}", "new"))
+    assert machine["users"]["guide"]["member"] == ["S-1-5-32-544", "S-1-5-32-545"]
+    assert "'only_groups: true'" in module_hint("win_user", BUILTINS, {"groups": ["Users"]})
+    await follow(bench, "win_user", ("{{ guide_password }}", "new"), ("]", "], only_groups: true"))
     assert machine["users"]["guide"] == {"password": "new", "member": ["S-1-5-32-545"]}
 
 

@@ -402,5 +402,6 @@ BUILTIN = Builtin(
         "cron_file": "write `file: exhibit`, with the name of a file in /etc/cron.d",
         "env": "set a variable in a task of its own: `{variable: MAILTO, value: root}`",
         "disabled": "write `ensure: absent` to stop the job",
+        "disabled=false": "remove it: a job is always enabled",
     },
 )

@@ -283,6 +283,8 @@ BUILTIN = Builtin(
         "state": "use 'ensure', which is present by default",
         "state=present state=directory": "remove it: the directory is created by default",
         "state=absent": "write `ensure: absent`",
-        "recurse": "remove it; for the folder's contents, run chown -R or chmod -R with 'shell'",
+        "recurse": "remove it; for the folder's contents, run chown -R or chmod -R with 'shell', "
+        "and give that an 'unless', or every apply shows a change",
+        "recurse=false": "remove it: the folder's contents are left alone",
     },
 )

@@ -763,8 +763,10 @@ BUILTIN = Builtin(
         "path": "write 'dest' for a file; for a folder, use the module 'directory'",
         "recurse": OtherModule(
             "use the module 'directory', as in {path: /srv/films}; for the folder's contents, run "
-            "chown -R or chmod -R with 'shell'"
+            "chown -R or chmod -R with 'shell', and give that an 'unless', or every apply shows a "
+            "change"
         ),
+        "recurse=false": OtherModule("remove it, and for a folder use the module 'directory'"),
         "mode=preserve": "write the source's mode, such as `mode: '0600'`; without a mode, a new "
         "file gets 0644, or 0755 if its source is executable",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",

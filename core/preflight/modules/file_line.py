@@ -497,6 +497,7 @@ BUILTIN = Builtin(
         "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
         "firstmatch": "write 'match: first'",
+        "backrefs=false firstmatch=false": "remove it: that is the default",
     },
     trial=_trial,
 )

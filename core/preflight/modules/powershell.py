@@ -370,7 +370,7 @@ BUILTIN = Builtin(
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",
-        "error_action": "write 'stop_on_error: true'",
+        "error_action": "for stop, write 'stop_on_error: true'",
         "executable": OtherModule("use the module 'shell', with that program as 'cmd'"),
     },
     trial=_trial,

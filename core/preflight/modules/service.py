@@ -782,7 +782,8 @@ BUILTIN = Builtin(
         "startup_type=delayed": "leave it out, and run sc.exe config NAME start= delayed-auto "
         "with 'shell'",
         "enabled": "write 'startup_type: automatic' for true, and 'startup_type: manual' for false",
-        "masked": "write `{state: stopped, startup_type: disabled}`",
+        "masked": "for true, write `{state: stopped, startup_type: disabled}`",
+        "masked=false": "remove it: a 'startup_type' of automatic or manual unmasks the unit",
         "daemon_reload": "leave it out, or delete the task if it does nothing else: a service task "
         "reloads systemd if the files of its unit have changed, or those of the service that its "
         "timer starts; for a unit without such a task, "

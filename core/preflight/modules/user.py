@@ -596,22 +596,23 @@ BUILTIN = Builtin(
     category="accounts",
     effects=_effects,
     elevation=ALWAYS,
-    ansible={"user": "{name: guide, groups: [video], only_groups: true}"},
+    ansible={"user": "{name: guide, groups: [video]}"},
     param_hints={
         "comment": "remove it, or run usermod --comment with 'shell'",
         "move_home": "remove it: the contents move when 'home' changes",
         "password_never_expires": "remove it, or write `password_expires: true` for false",
         "password_expire_max password_expire_min password_expire_warn": "run chage with 'shell'",
-        "append": "remove it for true; for false, Ansible's default, write 'only_groups: true'",
-        "groups_action": "remove it for add; for replace, the default, write `only_groups: true`; "
-        "for remove, write that too, and list the groups to keep",
+        "append groups_action": "remove it: by default, 'groups' only adds",
+        "groups_action=remove": "list the groups to keep instead, and write `only_groups: true`",
         "user_cannot_change_password": "run net.exe user NAME /passwordchg:no with 'shell'",
         "update_password": "remove it: the password is set whenever it differs",
         "update_password=on_create": "the password is set whenever it differs; to set it only "
         "once, create the account in a task of its own, and name that in the 'on_change' of the "
         "task with the password",
-        "password_lock": "write 'password_hash: \"!\"'",
-        "remove": "write `{ensure: absent, remove_home: true}`",
+        "password_lock": "for true, write 'password_hash: \"!\"', which discards the password",
+        "password_lock=false": "remove it; to unlock an account, give it a 'password'",
+        "remove": "for true with state: absent, write `{ensure: absent, remove_home: true}`",
+        "remove=false": "remove it: the home is kept by default",
     },
     trial=_trial,
 )

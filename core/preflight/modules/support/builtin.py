@@ -65,7 +65,8 @@ class Builtin(NamedTuple):
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}
     """Maps params that it lacks, separated by spaces, or a ``name=value`` that it rejects, to
-    advice. That for the value wins. Quoted YAML in it is tested."""
+    advice. That for the value wins, and ``false`` stands for all its spellings. Quoted YAML in it
+    is tested."""
     trial: Callable[[Machine], Trial | None] | None = None
     """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
     creates_files: bool = False

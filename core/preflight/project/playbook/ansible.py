@@ -1,7 +1,8 @@
 """Our equivalents of Ansible's modules and keywords, for error messages.
 
 Text between backticks in a hint is valid as it stands, which the tests check. A hint for a task
-must be true in a playbook and in an action.
+must be true in a playbook and in an action, and safe whatever the task's params are. Advice that
+holds only for some params names them, or comes from :func:`params_note`.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Iterator, Mapping
 
 from preflight.advice import Advice
 from preflight.project.nested import KeyPath, as_dict, as_list
-from preflight.project.playbook.ansible_windows import SHARE_LOGIN, WINDOWS_HINTS
+from preflight.project.playbook.ansible_windows import MISSING_FILE, SHARE_LOGIN, WINDOWS_HINTS
 from preflight.project.playbook.model import Builtins
 
 
@@ -30,7 +31,7 @@ _MOVE_VARS = (
     "'preflight help variables per system'"
 )
 _OTHER_GROUPS = (
-    "without append, Ansible removes the account from its other groups; here that needs "
+    "with these params, Ansible removes the account from its other groups; here that needs "
     "'only_groups: true'"
 )
 # The built-in modules declare the Ansible modules that they replace. These are the others, and
@@ -38,16 +39,17 @@ _OTHER_GROUPS = (
 MODULE_HINTS = by_name(
     {
         "apt dnf package yum": (
-            "unlike Ansible, it leaves out recommended packages: see "
+            "it leaves out recommended packages, which Ansible usually installs: see "
             "'preflight help recommended packages'"
         ),
         "apt_key": (
-            "write `file: {src: player.asc, dest: /etc/apt/trusted.gpg.d/player.asc, "
+            "to add a key, write `file: {src: player.asc, dest: /etc/apt/trusted.gpg.d/player.asc, "
             "mode: '0644'}`, with .gpg for a binary key; if the repository's line has "
             "[signed-by=PATH], make that path the dest"
         ),
         "apt_repository": (
-            "write `file: {src: player.list, dest: /etc/apt/sources.list.d/player.list}`, with "
+            "to add one, write "
+            "`file: {src: player.list, dest: /etc/apt/sources.list.d/player.list}`, with "
             "the deb line in player.list; if its key is not in /etc/apt/trusted.gpg.d, the line "
             "needs [signed-by=PATH] after deb"
         ),
@@ -55,13 +57,15 @@ MODULE_HINTS = by_name(
         "fetch": "run the command 'preflight fetch'",
         "git": (
             "write `{uses: preflight/linux-git-sync, with: {repo: URL, dest: /srv/site}}`, "
-            "or preflight/git-sync on Windows"
+            "or preflight/git-sync on Windows; it discards local changes, as force: true does, "
+            "unless you add 'reset: false'"
         ),
         "import_playbook": "list the playbook under 'import' to run it first",
         "import_role include_role": "make the role an action and call it with 'uses'",
         "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
         "include_vars": _MOVE_VARS,
         "ini_file": "if the section may be missing, add its heading with another such task first",
+        "lineinfile blockinfile": MISSING_FILE,
         "local_action": (
             "a task always runs on its target: use another playbook; a wait_for after a restart "
             "is not needed, since the module 'reboot' waits itself"
@@ -73,10 +77,13 @@ MODULE_HINTS = by_name(
         ),
         "mount": "copy the recipe that 'preflight help mount' shows",
         "nmcli": (
-            "write `{uses: preflight/linux-network, with: {interface: eth0, "
+            "for a fixed address, write `{uses: preflight/linux-network, with: {interface: eth0, "
             "address: 192.0.2.51/24, gateway: 192.0.2.1, dns: [192.0.2.1]}}`"
         ),
-        "pause": "write `shell: {cmd: sleep, args: [5]}`, or use 'wait' for a port or a file",
+        "pause": (
+            "to wait for a time, write `shell: {cmd: sleep, args: [5]}`, or use 'wait' for a port "
+            "or a file; a task cannot prompt"
+        ),
         "script": "a script file must be on the target: copy it there with 'file' first",
         "set_fact": f"define it in {_VARS_PLACES}, where it may use registered results",
         "setup": "remove it: facts are gathered automatically, such as facts.os.family",
@@ -92,7 +99,6 @@ MODULE_HINTS = by_name(
             "state: reloaded, [default, deny, incoming] for policy: deny, and [limit, 22/tcp] for "
             "rule: limit"
         ),
-        "user": _OTHER_GROUPS,
         "wait_for_connection": f"remove it: 'reboot' waits itself{Advice.WAIT_FOR_TARGETS}",
     }
 )
@@ -111,9 +117,11 @@ KEYWORD_HINTS = by_name(
             "must outlive the run needs 'service', or on Windows 'scheduled_task'"
         ),
         "become_flags": f"for a share's own account, write `{SHARE_LOGIN}`; otherwise remove it",
-        "become_method become_user": (
-            "write `become: {user: kiosk}`, on Windows with that account's 'password'; but a "
-            "'service' task needs root, so it keeps 'become: true' and takes the param 'user'"
+        "become_method": "remove it: 'become' uses sudo, or runas on Windows",
+        "become_user": (
+            "for root, write 'become: true'; for another account, `become: {user: kiosk}`, on "
+            "Windows with that account's 'password'; but a 'service' task needs root, so it keeps "
+            "'become: true' and takes the param 'user'"
         ),
         "check_mode": "for check_mode: false on a command that only reads, write `read_only: true`",
         "delay": "remove it: the pause between 'retries' grows automatically",
@@ -123,7 +131,8 @@ KEYWORD_HINTS = by_name(
         ),
         "gather_facts": "remove it: facts are gathered automatically, such as facts.os.family",
         "handlers notify listen": (
-            "list the handler as a later task, whose 'on_change' names the tasks that trigger it"
+            "list the handler as a later task, whose 'on_change' names the tasks that trigger it; "
+            "give it their tags too, or --tags leaves it out"
         ),
         "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
         "loop with_list": "write `for_each: [a, b]`",
@@ -152,6 +161,7 @@ KEYWORD_HINTS = by_name(
 )
 _OTHER_LOOP = "write `for_each: [a, b]`, or give 'for_each' a template that builds the list"
 _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
+_OFF = ("false", "no", "off", "0")
 _TASK_LISTS = ("tasks", "pre_tasks", "post_tasks", "handlers", "block")
 
 
@@ -169,7 +179,7 @@ def keyword_hint(key: str) -> str:
     return KEYWORD_HINTS.get(key) or (_OTHER_LOOP if key.startswith("with_") else "")
 
 
-def module_hint(key: str, builtins: Builtins) -> str:
+def module_hint(key: str, builtins: Builtins, params: object = None) -> str:
     """Return what to use instead of an Ansible module, or "" if ``key`` is not one."""
     is_qualified = key.startswith(_COLLECTIONS)
     name = key.rpartition(".")[2] if is_qualified else key
@@ -182,6 +192,8 @@ def module_hint(key: str, builtins: Builtins) -> str:
             hints.append(f"use {'; or '.join(uses)}")
         if hint := MODULE_HINTS.get(candidate) or WINDOWS_HINTS.get(candidate):
             hints.append(hint)
+        if note := params_note(portable, params):
+            hints.append(note)
         if hints:
             return "; ".join(hints)
     is_module = is_qualified or portable != name or name in _WITHOUT_EQUIVALENT
@@ -190,9 +202,20 @@ def module_hint(key: str, builtins: Builtins) -> str:
 
 def params_note(module: str, params: object) -> str:
     """Return what these params, a map or ``key=value`` text, would do differently here, or ""."""
-    keys = re.findall(r"(\w+)=", params) if isinstance(params, str) else list(as_dict(params))
-    is_decided = any(key in keys for key in ("append", "groups_action", "only_groups"))
-    return _OTHER_GROUPS if module == "user" and "groups" in keys and not is_decided else ""
+    if module != "user":
+        return ""
+    given = dict(re.findall(r"(\w+)=(\S*)", params)) if isinstance(params, str) else as_dict(params)
+    replaces_groups = (
+        given.get("groups") is not None
+        and is_off(given.get("append", False))
+        and given.get("groups_action", "replace") == "replace"
+    )
+    return _OTHER_GROUPS if replaces_groups and "only_groups" not in given else ""
+
+
+def is_off(value: object) -> bool:
+    """Return whether a value is written as one of Ansible's words for false."""
+    return str(value).lower() in _OFF
 
 
 def foreign_keys(
@@ -201,7 +224,7 @@ def foreign_keys(
     """Yield the path of each Ansible name in a list of plays or tasks, and a message for it."""
     for index, entry in enumerate(as_list(entries)):
         for key, value in as_dict(entry).items():
-            hint = keyword_hint(key) or module_hint(key, builtins)
+            hint = keyword_hint(key) or module_hint(key, builtins, value)
             if hint and key not in builtins:
                 yield (*path, index, key), f"{key!r} is from Ansible: {hint}"
             if key in _TASK_LISTS:

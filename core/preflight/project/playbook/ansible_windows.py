@@ -4,6 +4,7 @@ Text between backticks is a task. The tests run each one, and look at what it di
 """
 
 SHARE_LOGIN = r"become: {share: '\\nas\builds', user: builds, password: '{{ nas_password }}'}"
+MISSING_FILE = "add 'create: false' unless the task has create: true, or a missing file is created"
 _SHARE = "for a share's own account, see 'preflight help network shares'"
 
 WINDOWS_HINTS = {
@@ -30,9 +31,12 @@ WINDOWS_HINTS = {
     "win_get_url": (
         r"write `download: {url: 'https://example.org/a.mp4', dest: 'C:\Exhibit\a.mp4'}`"
     ),
-    "win_group_membership": "write `user: {name: guide, groups: [Users]}` for each member",
+    "win_group_membership": (
+        "to add local accounts, write `user: {name: guide, groups: [Users]}` for each"
+    ),
     "win_lineinfile": (
-        r"write `file_line: {path: 'C:\Exhibit\player.ini', regex: '^port=', line: port=80}`"
+        r"write `file_line: {path: 'C:\Exhibit\player.ini', regex: '^port=', line: port=80}`; "
+        + MISSING_FILE
     ),
     "win_mapped_drive": rf"tasks need no drive letter: use the path \\server\share; {_SHARE}",
     "win_nssm": "to keep a program running in a desktop, use the action preflight/windows-app",
@@ -53,8 +57,5 @@ WINDOWS_HINTS = {
     "win_template": r"write `file: {content_template: player.j2, dest: 'C:\Exhibit\player.ini'}`",
     "win_timezone": "write `timezone: {name: Tokyo Standard Time}`",
     "win_unzip": r"write `archive: {remote_src: 'C:\Exhibit\player.zip', dest: 'C:\Player'}`",
-    "win_user": (
-        "write `user: {name: guide, password: '{{ guide_password }}', groups: [Users], "
-        "only_groups: true}`; without only_groups, the account stays in its other groups"
-    ),
+    "win_user": "write `user: {name: guide, password: '{{ guide_password }}', groups: [Users]}`",
 }

@@ -13,6 +13,7 @@ from preflight.project.parsing.suggest import nearest, synonym_in
 from preflight.project.playbook.ansible import (
     KEYWORD_HINTS,
     by_name,
+    is_off,
     keyword_hint,
     module_hint,
     params_note,
@@ -146,7 +147,7 @@ def file_violations(document: object, kind: type, builtins: Builtins) -> list[Vi
     """Validate the top level of a playbook or action file against ``kind``."""
     errors = violations(document, kind, templates=False)
     hints = _ACTION_KEY_HINTS if kind is RawAction else _KEY_HINTS
-    return _with_hints(errors, {**_ansible_hints(errors, builtins), **hints})
+    return _with_hints(errors, {**_ansible_hints(errors, as_dict(document), builtins), **hints})
 
 
 def task_violations(
@@ -169,7 +170,7 @@ def task_violations(
         message = "takes no tasks: list them after the others, each with `always: true`"
         errors = [error for error in errors if error.path[:1] != ("always",)]
         errors.append(Violation(("always",), message))
-    hints = _ansible_hints(errors, builtins) | _KEY_HINTS
+    hints = _ansible_hints(errors, fields, builtins) | _KEY_HINTS
     if as_dict(fields.get("args")):  # Ansible's keyword, since our param is a list
         params = [name for name in params if name != "args"]
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))
@@ -200,7 +201,8 @@ def _param_errors(params: object, builtin: ModuleSyntax, params_key: str) -> lis
     own_hints, written = by_name(builtin.param_hints), as_dict(params)
     hints |= own_hints
     for key, value in written.items():
-        hints[key] = own_hints.get(f"{key}={value}") or hints.get(key, "")
+        spelled = "false" if is_off(value) else value
+        hints[key] = own_hints.get(f"{key}={spelled}") or hints.get(key, "")
     for error in errors:
         if error.key and isinstance(hints.get(str(error.path[0])), OtherModule):
             return _with_hints([error], hints)
@@ -216,9 +218,13 @@ def _with_value_hint(error: Violation, params: object, hints: Mapping[str, str])
     return error._replace(message=f"{error.message}: {hint}") if hint else error
 
 
-def _ansible_hints(errors: list[Violation], builtins: Builtins) -> dict[str, str]:
+def _ansible_hints(
+    errors: list[Violation], fields: Mapping[str, object], builtins: Builtins
+) -> dict[str, str]:
     unknown = (str(error.path[0]) for error in errors if error.key and len(error.path) == 1)
-    return {key: keyword_hint(key) or module_hint(key, builtins) for key in unknown}
+    return {
+        key: keyword_hint(key) or module_hint(key, builtins, fields.get(key)) for key in unknown
+    }
 
 
 def is_mistyped_module(violation: Violation, builtins: Builtins) -> bool:

@@ -473,7 +473,8 @@ TESTS: Mapping[str, object] = {
 
 _NO_LOOKUPS = (
     "send a file with 'src' or 'content_template', read a password with secret('NAME'), "
-    "and pass other values with -e"
+    'and pass other values with -e: for this computer\'s environment, write -e NAME="$NAME", '
+    "since env.NAME is the target's"
 )
 _NO_TIME = "leave it out, since the time would be a change in every run"
 _NO_ADDRESSES = "take the address apart with split('/'), or give each part a variable"

@@ -89,7 +89,7 @@ def test_hints_for_variables_have_values(tmp_path):
         ("shell: {cmd: a, unless: a | b}", "write each argument as an entry"),
         ("user: {name: a, groups: 'video, Power Users'}", "write [video, Power Users]"),
         ("user: {name: a, password_lock: true}", 'password_hash: "!"'),
-        ("user: {name: a, groups_action: replace}", "only_groups: true"),
+        ("user: {name: a, groups: [b], groups_action: replace}", "only_groups: true"),
         ("user: {name: a, user_cannot_change_password: true}", "/passwordchg:no"),
         ("archive: {src: a, dest: b, delete_archive: true}", "later runs compare"),
         ("service: {name: a, startup_type: delayed}", "start= delayed-auto"),
@@ -113,6 +113,9 @@ def test_hints_for_variables_have_values(tmp_path):
         ("apt_key: {url: a}", "dest: /etc/apt/trusted.gpg.d/player.asc"),
         ("local_action: wait_for host=a", "'reboot' waits itself"),
         ("directory: {path: /a, recurse: true}", "chown -R"),
+        ("directory: {path: /a, recurse: true}", "'unless'"),
+        ("debug: {msg: \"{{ lookup('env', 'A') }}\"}", '-e NAME="$NAME"'),
+        ("debug: {msg: a}, notify: b", "give it their tags"),
         ("file: {path: /a, owner: a}", "for a folder, use the module 'directory'"),
         ("ufw: {state: reloaded}", "[reload]"),
         ("ufw: {state: enabled}", "args: [--force, enable]"),
@@ -329,12 +332,68 @@ def test_started_is_running():
         ("user: name=pi groups=pi append=yes", False),
         ("user: {name: pi, groups: pi, only_groups: true}", False),
         ("user: {name: pi, state: present}", False),
+        ("ansible.builtin.user: {name: pi, shell: /bin/bash}", False),
+        ("ansible.builtin.user: {name: pi, groups: pi, append: yes}", False),
+        ("ansible.builtin.user: {name: pi, groups: pi, append: '{{ keep }}'}", False),
+        ("ansible.builtin.user: {name: pi, groups: pi, append: no}", True),
+        ("ansible.builtin.user: name=pi groups=pi append=false", True),
+        ("ansible.builtin.user: {name: pi, groups: null}", False),
+        ("win_user: {name: pi}", False),
+        ("win_user: {name: pi, groups: [Users]}", True),
+        ("win_user: {name: pi, groups: [Users], groups_action: replace}", True),
+        ("win_user: {name: pi, groups: [Users], groups_action: add}", False),
     ],
 )
 def test_advice_for_groups_without_append_names_the_other_groups(tmp_path, task, is_told):
     site = Site(tmp_path)
+    for playbook in (f"tasks: [{{{task}}}]", f"- tasks: [{{{task}}}]"):
+        site.write("site.yml", playbook)
+        output = site.run("validate", "site.yml", code=2)
+        if playbook.startswith("tasks") or not task.startswith("user"):
+            assert ("from its other groups" in output) == is_told
+            assert ("only_groups" in output) == is_told
+
+
+@pytest.mark.parametrize(
+    ("task", "harm"),
+    [
+        ("user: {name: a, append: false}", "only_groups"),
+        ("user: {name: a, groups_action: replace}", "only_groups"),
+        ("user: {name: a, remove: false}", "remove_home"),
+        ("user: {name: a, password_lock: no}", "password_hash"),
+        ("cron: {name: a, job: b, schedule: '@daily', disabled: false}", "absent"),
+        ("service: {name: a, masked: false}", "stopped"),
+        ("directory: {path: /a, recurse: false}", "chmod"),
+        ("file_line: {path: /a, line: b, firstmatch: false}", "match: first"),
+    ],
+)
+def test_advice_for_a_switch_does_not_turn_it_on(tmp_path, task, harm):
+    site = Site(tmp_path)
     site.write("site.yml", f"tasks: [{{{task}}}]")
-    assert ("from its other groups" in site.run("validate", "site.yml", code=2)) == is_told
+    output = site.run("validate", "site.yml", code=2)
+    assert "remove it" in output
+    assert harm not in output
+
+
+def test_advice_for_lineinfile_keeps_a_missing_file_missing(tmp_path):
+    site = Site(tmp_path)
+    for module in ("lineinfile", "blockinfile", "win_lineinfile"):
+        site.write("site.yml", f"tasks: [{module}: {{path: a}}]")
+        assert "add 'create: false'" in site.run("validate", "site.yml", code=2)
+    site.playbook({"file_line": {"path": "a", "line": "b", "create": False}})
+    site.apply(code=1)
+    assert site.read("a") is None
+
+
+def test_field_of_an_ansible_result_in_a_param_is_reported(tmp_path):
+    site = Site(tmp_path)
+    first = {"directory": {"path": "a"}, "register": "made"}
+    site.playbook(first, {"debug": {"msg": "{{ made.path }}"}})
+    assert "made has no field path" in site.run("validate", "site.yml")
+    assert "the result has only changed, failed, skipped" in " ".join(site.apply(code=1).split())
+    guarded = "{{ made.path | default('') }} {{ made.path if made.path is defined else '' }}"
+    site.playbook(first, {"debug": {"msg": guarded + " {{ made.changed }}"}})
+    site.run("validate", "site.yml", "--strict")
 
 
 def test_advice_for_groups_in_a_text_keeps_the_variable(tmp_path):
