@@ -40,6 +40,7 @@ class Advice(StrEnum):
         "run check --save on this controller, or finish with a plain apply"
     )
     SELECT_HOST = ", or select the host with -t {selector}"
+    SKIP_BY_TAG = ", or give the task a tag and pass --skip-tags"
     SEND_AGAIN = "try again with --checksum"
     SEND_WHEN_WRITTEN = "try again when it is completely written, or with --checksum"
     SET_WANTED = ", and -e wanted=true"

@@ -152,6 +152,7 @@ from preflight.modules.transfers.content import (
     put_content,
 )
 from preflight.modules.transfers.digests import known_digest, remember_digest
+from preflight.modules.transfers.listed_files import ListedFile
 from preflight.modules.transfers.reconnecting import reconnecting
 from preflight.modules.transfers.saved_source import rereading
 from preflight.modules.transfers.staging import (
@@ -275,12 +276,12 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
 
         return not is_named_by_others(self.path, ctx)
 
-    async def ignored_source(self, ctx: TaskContext) -> str:
-        """Return the path of a ``src`` that Git ignores, and whose versions are therefore noted."""
+    async def ignored_source(self, ctx: TaskContext) -> ListedFile | None:
+        """Return a ``src`` that Git ignores, and whose versions are therefore noted."""
         listed = self.content.listed if self.content else None
         if listed is None or self.params.create_only or ctx.is_for_plugin:
-            return ""
-        return listed.path if await ctx.transfers.memory.ignores_file(listed.path) else ""
+            return None
+        return listed if await ctx.transfers.memory.ignores_file(listed.path) else None
 
     @property
     def is_pointer(self) -> bool:

@@ -13,7 +13,8 @@ _TIMEOUT_S = 30.0
 # A Git hook that starts us sets these for its own repository.
 _HOOK_VARIABLES = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
 _LIST_FILES = ("ls-files", "-z", "--cached", "--others", "--exclude-standard")
-_ANY_NAME = "./preflight-any-name"  # only a pattern for everything in a folder matches it
+ANY_NAME = "preflight-any-name"
+"""Only a pattern for everything in a folder matches this name."""
 
 
 class Ignored(NamedTuple):
@@ -47,23 +48,36 @@ def find_ignored(folder: str, names: Collection[str]) -> Ignored | None:
     return Ignored(frozenset(path.removeprefix("./") for path in found))
 
 
-def find_ignored_in(folder: str) -> frozenset[str]:
-    """Return the ignored files that lie directly in a folder, or none if Git cannot say. Blocks.
+class IgnoredIn(NamedTuple):
+    """The ignored files that lie directly in a folder, and whether Git would ignore any name."""
 
-    A folder in which Git would ignore any name has none. It may be the output of a build, where an
-    earlier version comes back by right after a ``git revert``.
-    """
+    names: frozenset[str] = frozenset()
+    is_whole: bool = False
+
+
+def find_ignored_in(folder: str) -> IgnoredIn:
+    """Return what Git ignores in a folder, or nothing if it cannot say. Blocks."""
     if not is_in_repository(folder):
-        return frozenset()
+        return IgnoredIn()
     try:
         names = os.listdir(folder)
         in_git = set(map(_any_spelling, _git(folder, *_LIST_FILES)))
-        any_name = os.fsencode(f"{_ANY_NAME}\0")
-        if not in_git and _git(folder, "check-ignore", "--stdin", "-z", stdin=any_name):
-            return frozenset()
     except (OSError, _GitError):
-        return frozenset()
-    return frozenset(name for name in names if _any_spelling(name) not in in_git)
+        return IgnoredIn()
+    ignored = frozenset(name for name in names if _any_spelling(name) not in in_git)
+    return IgnoredIn(ignored, is_whole=not in_git and would_ignore(Path(folder, ANY_NAME)))
+
+
+def would_ignore(path: Path) -> bool:
+    """Return whether Git ignores an absolute path, which need not exist. Blocks."""
+    folder = next(filter(os.path.isdir, path.parents), None)
+    if folder is None or not is_in_repository(str(folder)):
+        return False
+    name = os.fsencode(f"./{path.relative_to(folder).as_posix()}\0")
+    try:
+        return bool(_git(str(folder), "check-ignore", "--stdin", "-z", stdin=name))
+    except (OSError, _GitError):
+        return False
 
 
 def _any_spelling(name: str) -> str:

@@ -18,7 +18,13 @@ from typing import Literal
 
 import msgspec
 
-from preflight.sources.git_ignored import Ignored, find_ignored, find_ignored_in, is_in_repository
+from preflight.sources.git_ignored import (
+    Ignored,
+    IgnoredIn,
+    find_ignored,
+    find_ignored_in,
+    is_in_repository,
+)
 from preflight.system import packed
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
@@ -51,6 +57,7 @@ class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
     has_note: bool = False  # the target's note on the folder is known to have these versions
     noted_names: str = ""  # a digest of the names in the note, if Git ignores the whole source
     source_stamp: str = ""  # a digest of such a source and its files' times, at the last apply
+    file_stamps: dict[str, str] = {}  # the like for each ``file`` task's source in such a folder
     is_synced: bool = True  # false while only ``file`` tasks have applied to the folder
 
 
@@ -70,7 +77,7 @@ class SyncMemory:
     def __init__(self, project: Path | None = None) -> None:
         self._folder = project and project / ".preflight" / "synced"
         self._answers: dict[tuple[str, frozenset[str]], Ignored | None] = {}
-        self._ignored_in: dict[str, frozenset[str]] = {}  # by folder
+        self._ignored_in: dict[str, IgnoredIn] = {}  # by folder
         self._asking = threading.Lock()
 
     def ignored(self, source: str, names: Collection[str]) -> Ignored | None:
@@ -94,7 +101,11 @@ class SyncMemory:
 
         if folder not in self._ignored_in:
             await run_in_thread(ask)
-        return name in self._ignored_in[folder]
+        return name in self._ignored_in[folder].names
+
+    def is_in_ignored_folder(self, path: str) -> bool:
+        """Return whether Git ignores all of a file's folder. Call :meth:`ignores_file` first."""
+        return self._ignored_in[os.path.dirname(path)].is_whole
 
     def is_in_git(self, source: str) -> bool:
         """Return whether a folder lies in a work tree. That a bundle does so means nothing."""

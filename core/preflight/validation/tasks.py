@@ -11,6 +11,7 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 
+from preflight.advice import Advice
 from preflight.errors import ModuleError, PreflightError, Problem
 from preflight.interfaces.shares import share_error
 from preflight.interfaces.target import NO_SHELL, Become
@@ -34,6 +35,7 @@ from preflight.project.playbook.model import (
 from preflight.project.playbook.source_hints import is_only_in_templates, missing_source_hint
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.templating.template import has_template
+from preflight.sources.git_ignored import ANY_NAME, would_ignore
 from preflight.system.paths import case_hint, expand_user
 from preflight.validation.named_sources import source_items
 from preflight.validation.prerender import failure_counts, later_items, prerender, prerender_item
@@ -367,7 +369,7 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
     if builtin.list_folder is not None and os.path.isdir(path):
         return ""
     if builtin.list_folder is not None and not builtin.accepts_file(task.params):
-        looked = f"looked for {path}{case_hint(path) or in_actions}"
+        looked = f"looked for {path}{case_hint(path) or in_actions or _clone_hint(path / ANY_NAME)}"
         hint = "copy a single file with 'file'" if is_file else looked
         return f"{source!r} is not a folder on the controller; {hint}"
     if is_file:
@@ -379,8 +381,17 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
     if os.path.isdir(path) or "*" in source:
         hint = "list each file with for_each, or copy a folder with 'sync'"
         return f"{source!r} is not a single file: {hint}"
-    hint = case_hint(path) or in_actions or _subfolder_hint(source, path)
+    hint = case_hint(path) or in_actions or _subfolder_hint(source, path) or _clone_hint(path)
     return f"{source!r} was not found on the controller; looked for {path}{hint}"
+
+
+def _clone_hint(path: Path) -> str:
+    """Say why a fresh clone lacks a source, and how it can do without."""
+    return (
+        f"; Git ignores it, so copy or build it first{Advice.SKIP_BY_TAG}"
+        if would_ignore(path)
+        else ""
+    )
 
 
 def _subfolder_hint(source: str, path: Path) -> str:

@@ -91,8 +91,11 @@ class IgnoredFiles:
         stored = await run_in_thread(partial(self._memory.load, self._target_name, self._folder))
         if stored is None or not stored.is_synced:
             earlier = await run_in_thread(partial(self._applied_before_memory, ctx))
-            applied = earlier | (stored.applied if stored else {})
-            await self._save(SyncedFolder(applied=applied, has_files=bool(earlier)))
+            stored = stored or SyncedFolder()
+            applied = earlier | stored.applied
+            await self._save(
+                replace(stored, applied=applied, has_files=bool(earlier), is_synced=True)
+            )
         else:
             self._synced = stored
         if self._ignored is None and await run_in_thread(self._comes_from_git):

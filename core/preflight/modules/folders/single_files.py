@@ -6,6 +6,10 @@ It uses the note on the destination's folder, and the checkout's memory of that 
 A loop may copy a hundred pictures. So the checks of a task share one reading of each note, and
 what the task has applied is written once, at its end. If a cancel comes first, the next apply
 finds the files in place and notes them.
+
+A folder that Git ignores as a whole may be the output of a build, where an earlier version comes
+back by right after a ``git revert``. So a file in it can be older only if it is untouched since
+this checkout applied it, as in ``ignored_folder.py``.
 """
 
 from __future__ import annotations
@@ -29,6 +33,7 @@ from preflight.modules.folders.undoing import (
 )
 from preflight.modules.paths.inspection import PathState
 from preflight.modules.support.by_runtime import is_windows
+from preflight.modules.transfers.listed_files import ListedFile
 from preflight.modules.transfers.names import fold_name
 from preflight.modules.transfers.tree import Tree
 from preflight.notes.ignored_files import REMOVED, UNKNOWN, History, note_key, now_ms, version_of
@@ -48,9 +53,10 @@ class Copy(NamedTuple):
     name: str
     found: str  # the version that the target had, if any
     is_on_purpose: bool
+    stamp: str  # changes with each write, but is empty unless Git ignores all of the source folder
 
     @classmethod
-    def of(cls, source: str, sha256: str, state: PathState, ctx: TaskContext) -> Copy:
+    def of(cls, source: ListedFile, sha256: str, state: PathState, ctx: TaskContext) -> Copy:
         if is_windows(ctx):
             folder, name = ntpath.split(state.real_path)
             dest = Tree(root=folder, naming="windows")
@@ -59,13 +65,14 @@ class Copy(NamedTuple):
             is_mac = ctx.target.info.family == "darwin"
             dest = Tree(root=folder, naming="caseless" if is_mac else "posix")
         return cls(
-            source_folder=os.path.dirname(source),
-            source_name=os.path.basename(source),
+            source_folder=os.path.dirname(source.path),
+            source_name=os.path.basename(source.path),
             version=version_of(sha256),
             folder=fold_name(folder, dest),
             name=fold_name(name, dest),
             found=version_of(state.sha256),
             is_on_purpose=goes_back_on_purpose(ctx),
+            stamp=source.identity if ctx.transfers.memory.is_in_ignored_folder(source.path) else "",
         )
 
 
@@ -85,6 +92,10 @@ class SingleFiles:
 
     async def holds_back(self, copy: Copy, src: str, dest: str, ctx: TaskContext) -> bool:
         """Warn if an upload is an older version, and return whether it must be left out."""
+        if copy.stamp:
+            synced = await run_in_thread(partial(self._recall, ctx.target.name, copy.folder))
+            if copy.stamp != synced.file_stamps.get(copy.name):
+                return False
         async with self._reading:
             if copy.folder not in self._notes:
                 self._notes[copy.folder] = await read_stored(ctx.target, copy.folder)
@@ -112,6 +123,10 @@ class SingleFiles:
         warnings: list[NamedWarning] = []
         for folder, copies in self._copies.items():
             synced = await run_in_thread(partial(self._recall, target.name, folder))
+            stamps = {copy.name: copy.stamp for copy in copies.values() if copy.stamp}
+            if not stamps.items() <= synced.file_stamps.items():
+                synced = replace(synced, file_stamps=synced.file_stamps | stamps)
+                await run_in_thread(partial(self._memory.save, target.name, folder, synced))
             news = [
                 copy
                 for copy in copies.values()

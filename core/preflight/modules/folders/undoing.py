@@ -22,6 +22,7 @@ from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
 _NAMED_FILES = 3
+_KEEP_YOURS = "back up yours and"  # theirs may be a rollback, and yours the last copy
 
 
 class Undoing(NamedTuple):
@@ -59,7 +60,7 @@ def goes_back_on_purpose(ctx: TaskContext) -> bool:
 def of_replacement(goal: Goal, names: Collection[str]) -> Undoing:
     """Removing the copy is no fix here: it would delete the film where it is not yet replaced."""
     what = f"a version of {named(names)} that another checkout has replaced in {goal.path}"
-    fix = f"if that was meant, get the new one into {goal.origin}, as with preflight fetch"
+    fix = f"if that was meant, {_KEEP_YOURS} get theirs into {goal.origin}, as with preflight fetch"
     return _of_older_version(names, what, fix)
 
 
@@ -74,7 +75,7 @@ def of_single_file(src: str, dest: str, *, is_removed: bool) -> Undoing:
         what, fix = f"{dest}, which another checkout has removed", "remove this task"
     else:
         what = f"a version of {dest} that another checkout has replaced"
-        fix = f"replace your {src} with the new one, as with preflight fetch"
+        fix = f"{_KEEP_YOURS} replace {src} with theirs, as with preflight fetch"
     return _of_older_version([dest], what, f"if that was meant, {fix}", module="file")
 
 

@@ -239,11 +239,29 @@ async def test_file_warns_of_an_older_version_by_default(copy, bench, tmp_path, 
         assert (player / "a.mp4").read_bytes() == left
 
 
-@pytest.mark.parametrize(
-    ("ignore", "is_noted"),
-    [(b"*.log", False), (b"films/", False), (b"/films/*", False), (b"list\n*.mp4", True)],
-)
-async def test_file_notes_neither_what_git_has_nor_a_build(copy, bench, tmp_path, ignore, is_noted):
+@pytest.mark.parametrize("ignore", [b"films/", b"/films/*"])
+async def test_file_from_an_ignored_folder_is_older_until_it_is_written_again(
+    copy, bench, tmp_path, player, ignore
+):
+    anna, ben = (clone(tmp_path / name, "a.mp4", ignore=ignore) for name in ("anna", "ben"))
+    events = forbid(bench, "older_version")
+    await copy(ben, "a.mp4")
+    await copy(anna, "a.mp4")
+    await copy(write_tree(ben, {"films/a.mp4": b"new"}), "a.mp4")
+    await copy(anna, "a.mp4")
+    assert "file does not bring back a version" in str(events)
+    assert (player / "a.mp4").read_bytes() == b"new"
+
+    events.clear()
+    os.utime(anna / "films/a.mp4", (1, 1))  # built again after a revert
+    await copy(anna, "a.mp4")
+    assert (player / "a.mp4").read_bytes() == b"a.mp4"
+    await copy(write_tree(clone(tmp_path / "ci", ignore=ignore), {"films/a.mp4": b"new"}), "a.mp4")
+    assert ((player / "a.mp4").read_bytes(), events) == (b"new", [])
+
+
+@pytest.mark.parametrize(("ignore", "is_noted"), [(b"*.log", False), (b"list\n*.mp4", True)])
+async def test_file_notes_nothing_that_git_has(copy, bench, tmp_path, ignore, is_noted):
     await copy(clone(tmp_path / "mine", "a.mp4", ignore=ignore), "a.mp4")
     assert bool(note_exchanges(bench)) == is_noted
 

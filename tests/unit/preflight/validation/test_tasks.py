@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 from textwrap import dedent
 
@@ -32,6 +33,23 @@ def test_non_octal_mode_is_rejected(tmp_path: Path, module: str, mode: str) -> N
         tmp_path, f"tasks:\n- {module}: '/x/{{{{ facts.hostname }}}}', mode: {mode}}}"
     )
     assert "an octal mode such as 0644, got " in message
+
+
+@pytest.mark.parametrize(
+    ("task", "is_ignored"),
+    [
+        ("file: {src: pics/wall.png, dest: /x}", True),
+        ("sync: {src: dist, dest: /x}", True),
+        ("file: {src: pics/wall.jpg, dest: /x}", False),
+        ("sync: {src: web, dest: /x}", False),
+    ],
+)
+def test_clone_learns_how_to_do_without_an_ignored_source(tmp_path, task, is_ignored):
+    (tmp_path / "preflight.yml").write_text("project: museum\n")
+    (tmp_path / ".gitignore").write_text("*.png\ndist/\n")
+    subprocess.run(["git", "init", "-q", "--template=", tmp_path], check=True)
+    (message,) = validation_errors(tmp_path, f"tasks:\n- {task}")
+    assert ("Git ignores it" in message and "--skip-tags" in message) == is_ignored
 
 
 INVENTORY = """\
