@@ -17,9 +17,11 @@ target needs cron and its `crontab` program.
 ## Jobs
 
 Each job is marked with the comment `# preflight: NAME`. The crontab may already have an unmarked
-line with your schedule and command, or a job that Ansible created under your `name`. The task then
-takes that job over, instead of adding a second one. If someone has commented out the task's job,
-the task restores it.
+line with your schedule and command. The task then takes that job over, instead of adding a second
+one. If someone has commented out the task's job, the task restores it.
+
+A job that Ansible created under your `name` keeps its comment `#Ansible: NAME` instead, so both
+tools can manage it.
 
 `job` runs with a short `PATH`, so write full paths such as `/usr/local/bin/fetch-films`. The job's
 shell is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`. Write `%` as you
@@ -78,6 +80,7 @@ _TIME_FIELDS = (
     ("day of the week", range(8), _WEEKDAYS),
 )
 _TIME_RANGE = re.compile(r"(?:\*|(\w{1,3})-(\w{1,3}))(?:/([0-9]{1,2}))?|(\w{1,3})", re.ASCII)
+_ANSIBLE_MARKER = "#Ansible: "
 _JOB_LINE = re.compile(r"#?\s*(@\w+|[\d*]\S*(\s+\S+){4})\s")
 
 _CRONTAB = """
@@ -261,19 +264,27 @@ def _assignment(params: CronParams) -> str:
     return line
 
 
-def _job_lines(params: CronParams, lines: list[str], account: str) -> tuple[list[int], str]:
-    """Return the positions of the lines that belong to the job, and the line that it should be."""
+def _job_lines(params: CronParams, lines: list[str], account: str) -> tuple[list[int], list[str]]:
+    """Return the positions of the lines that belong to the job, and the lines that it should be."""
     start = [*(params.schedule or "").split(), *([account] if params.file else [])]
+    ansible_marker = f"{_ANSIBLE_MARKER}{params.name}"
     positions: list[int] = []
+    named_otherwise: list[int] = []  # equal jobs that Ansible knows by another name
     for index, line in enumerate(map(str.strip, lines)):
         is_equal = params.job and line.split(None, len(start)) == [*start, _command(params)]
-        if line.endswith(_marker(params)) or (is_equal and params.ensure == "present"):
+        if line.endswith(_marker(params)):
             positions.append(index)
-        elif line == f"#Ansible: {params.name}":
+        elif line == ansible_marker:
             has_job = _JOB_LINE.match("".join(lines[index + 1 : index + 2]))
             is_ours = has_job and " # preflight: " not in lines[index + 1]
             positions += [index, index + 1] if is_ours else [index]
-    return sorted(set(positions)), " ".join([*start, _command(params)]) + _marker(params)
+        elif is_equal and params.ensure == "present":
+            has_name = index > 0 and lines[index - 1].startswith(_ANSIBLE_MARKER)
+            (named_otherwise if has_name else positions).append(index)
+    job = " ".join([*start, _command(params)])
+    if any(lines[index].strip() == ansible_marker for index in positions):
+        return sorted(set(positions)), [ansible_marker, job]  # or Ansible would add it again
+    return positions or named_otherwise, [job + _marker(params)]
 
 
 def _variable_lines(params: CronParams, lines: list[str]) -> tuple[list[int], str]:
@@ -331,10 +342,11 @@ class CronModule(StateModule[CronParams, Crontab]):
             raise ModuleError(f"there is no account {crontab.account}: create it with 'user'")
         lines = crontab.text.removesuffix("\n").split("\n") if crontab.text else []
         if params.name:
-            positions, line = _job_lines(params, lines, crontab.account)
+            positions, wanted = _job_lines(params, lines, crontab.account)
         else:
             positions, line = _variable_lines(params, lines)
-        before, after = [lines[index] for index in positions], [line] if is_present else []
+            wanted = [line]
+        before, after = [lines[index] for index in positions], wanted if is_present else []
         where = params.path or f"crontab of {crontab.account}"
         changes = changed(
             f"{where} ({params.name or params.variable})", _shown(before), _shown(after)

@@ -14,6 +14,7 @@ from tests.support.waiting import TIMEOUT_S
 
 JOB = {"name": "films", "schedule": "30 3 * * *", "job": "fetch"}
 LINE = b"30 3 * * * fetch # preflight: films\n"
+ANSIBLES = b"#Ansible: films\n30 3 * * * fetch\n"
 OTHERS = b"# caf\xe9\nMAILTO=anna\n\n5 * * * * other  job\n1 1 * * * x # preflight: old films\n"
 
 
@@ -72,8 +73,6 @@ async def test_first_job_of_another_account(bench, cron):
     "before",
     [
         b"30  3 * * *\tfetch\n",
-        b"#Ansible: films\n0 0 * * * old\n",
-        b"#Ansible: films\n",
         b"#" + LINE,
         LINE + LINE,
     ],
@@ -82,6 +81,31 @@ async def test_job_is_never_duplicated(bench, cron, before):
     cron.run("crontab -", before + b"A=b\n")
     await bench.converge("cron", **JOB)
     assert cron.run("crontab -l") == LINE + b"A=b\n"
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        b"#Ansible: films\n0 0 * * * old\n",
+        b"#Ansible: films\n#30 3 * * * fetch\n",
+        b"#Ansible: films\n",
+        LINE + ANSIBLES,
+    ],
+)
+async def test_job_keeps_the_marker_of_ansible(bench, cron, before):
+    cron.run("crontab -", before + b"A=b\n")
+    await bench.converge("cron", **JOB)
+    assert cron.run("crontab -l") == ANSIBLES + b"A=b\n"
+
+
+async def test_equal_jobs_of_ansible_are_no_change_and_are_removed_by_name(bench, cron):
+    twin = ANSIBLES.replace(b"films", b"twin")
+    cron.run("crontab -", ANSIBLES + twin)
+    assert not (await bench.check("cron", **JOB)).needs_change
+    await bench.converge("cron", name="films", ensure="absent")
+    assert cron.run("crontab -l") == twin
+    await bench.converge("cron", **JOB)  # as after a change of its name
+    assert cron.run("crontab -l") == b"#Ansible: twin\n" + LINE
 
 
 async def test_unreadable_crontab_is_not_taken_for_an_empty_one(bench, cron):
