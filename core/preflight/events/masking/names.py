@@ -22,4 +22,6 @@ def is_plaintext_password(key: object, value: str) -> bool:
     """Return whether a password's key has a literal value, not a template or secret reference."""
     is_literal = bool(value) and "{{" not in value and not value.startswith("secret:")
     is_switch = value.lower() in ("true", "false", "yes", "no", "on", "off")  # show_password: no
-    return is_literal and not is_switch and isinstance(key, str) and bool(_PASSWORD.search(key))
+    is_lock = not value.strip("!*")  # as in /etc/shadow
+    has_password_key = isinstance(key, str) and bool(_PASSWORD.search(key))
+    return has_password_key and is_literal and not is_switch and not is_lock

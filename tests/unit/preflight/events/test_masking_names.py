@@ -30,6 +30,12 @@ def test_only_a_literal_value_under_a_name_is_a_plaintext_password(key, value):
     assert not is_plaintext_password(key, value)
 
 
+@pytest.mark.parametrize("lock", ["!", "!!", "*"])
+def test_lock_marker_is_no_password(lock):
+    assert not is_plaintext_password("password", lock)
+    assert is_plaintext_password("password", f"{lock}hunter2")
+
+
 @pytest.mark.parametrize(
     "text",
     [
