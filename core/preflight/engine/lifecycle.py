@@ -169,7 +169,9 @@ class Engine:
 
         self._warnings += prepared.warnings()
         if not request.dry_run:  # a target may get its turn only much later
-            self._warnings += undefined_on_some(prepared.playbook, self._plans, prepared.templates)
+            self._warnings += undefined_on_some(
+                prepared.playbook, prepared.project, self._plans, prepared.templates
+            )
         self._warnings += validate_only_errors(prepared)
         if not_masked:
             self._warnings.append(Warn.SECRET_UNREADABLE.saying(not_masked))

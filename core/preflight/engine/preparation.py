@@ -78,6 +78,7 @@ from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_vault import encrypted_variables
 from preflight.validation.changed_variables import changed_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
+from preflight.validation.copied_templates import copied_templates
 from preflight.validation.lint import lint_playbook
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
@@ -265,6 +266,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
+        warnings += copied_templates(self.playbook, self.plans)
         warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)

@@ -39,7 +39,9 @@ def blocking_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that prevent a run. A variable that only some targets lack is not one."""
     _ask_about_become(prepared)
     files = selected_files(prepared.templates, only_warns=False)
-    undefined = undefined_vars(prepared.playbook, prepared.plans, on_all=True, files=files)
+    undefined = undefined_vars(
+        prepared.playbook, prepared.plans, on_all=True, files=files, project=prepared.project
+    )
     undefined += items_in_names(prepared.playbook, prepared.plans)
     params = param_errors(prepared, conditional_sources=True)
     return [*undefined, *template_problems(files), *params]
@@ -73,7 +75,9 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
 def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
     files = selected_files(prepared.templates, only_warns=False)
-    undefined = undefined_vars(prepared.playbook, prepared.plans, files=files)
+    undefined = undefined_vars(
+        prepared.playbook, prepared.plans, files=files, project=prepared.project
+    )
     undefined += items_in_names(prepared.playbook, prepared.plans)
     secrets, _ = validate_secrets(prepared.plans, prepared.vault, prepared.playbook)
     # Without an inventory, the platforms that the playbook is meant for are unknown.
@@ -95,7 +99,8 @@ def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarnin
     """Yield the undefined variables that are no error, because their template may not be needed."""
     playbook, files = prepared.playbook, selected_files(prepared.templates, only_warns=True)
     if paths := {str(file.path) for group in files.values() for file in group}:
-        for problem in undefined_vars(playbook, prepared.plans, files=files, each_use=True):
+        plans, project = prepared.plans, prepared.project
+        for problem in undefined_vars(playbook, plans, files=files, each_use=True, project=project):
             if problem.file in paths:
                 yield playbook.as_warning(Warn.UNDEFINED_NAME, problem)
 

@@ -19,6 +19,12 @@ VAULT_ADVICE = (
     "Ansible does not read; see preflight help passwords while you move"
 )
 
+ENCRYPTED_FILE_MESSAGE = (
+    "is encrypted with Ansible Vault and is not read, so a default may take the place of its "
+    f"values: for each of them, {VAULT_ADVICE}. Once all are overridden, end this warning with "
+    "`warnings: {ansible_vault: ignore}` in preflight.yml"
+)
+
 
 def encrypted_message(name: str, advice: str = VAULT_ADVICE) -> str:
     """Say that a variable cannot be read, and what to do about it."""

@@ -17,7 +17,7 @@ from preflight.errors import Problem
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
-from preflight.project.ansible_vault import ENCRYPTED, encrypted_message
+from preflight.project.ansible_vault import ENCRYPTED, VAULT_ADVICE, encrypted_message
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.suggest import did_you_mean
@@ -58,12 +58,14 @@ def undefined_vars(
     on_all: bool = False,
     each_use: bool = False,
     files: Mapping[str, Sequence[TemplateFile]] = {},
+    project: Project | None = None,
 ) -> list[Problem]:
     """Report variables that a task certainly needs and a target does not define.
 
     Conditional uses and tasks excluded by tags are ignored, as is a playbook with an unreadable
     import. With ``on_all``, report only variables that no target defines. ``files`` maps task keys
     to their template files. A name is reported where it is first used, unless ``each_use`` is set.
+    With the ``project``, the advice allows for its files that Ansible Vault encrypted.
     """
     if playbook.is_partial:
         return []
@@ -105,6 +107,8 @@ def undefined_vars(
             if key.startswith(HEALTH_PREFIX):
                 hint = ": a health check only sees the results of earlier health checks"
         hint = _role_hint(playbook, step, name) or hint
+        if unread := _encrypted_files(playbook, project, step, hosts):
+            hint = _vault_hint(unread, hint)
         hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
         message = f"vars.{name} is not defined{where}{hint}"
         if (key, name) in encrypted:
@@ -154,11 +158,37 @@ def _role_hint(playbook: Playbook, step: TaskSpec | Action, name: str) -> str:
     return ""
 
 
+def _encrypted_files(
+    playbook: Playbook, project: Project | None, step: TaskSpec | Action, targets: Collection[str]
+) -> list[str]:
+    """Return the files from Ansible Vault that would give variables to a step on the targets."""
+    files: list[str] = []
+    if project is not None:
+        names = set(targets)
+        for host in (host for host in project.hosts if host.name in names):
+            files += (each.name for each in project.variables.layers_of(host) if each.is_encrypted)
+    folders = [each.file.parent for each in (step, *step.actions)][:-1]  # the last is a playbook's
+    for warning in playbook.role_warnings:
+        is_encrypted = warning.name is Warn.ANSIBLE_VAULT
+        if is_encrypted and any(map(Path(warning.file).is_relative_to, folders)):
+            files.append(warning.file)
+    return list(dict.fromkeys(files))
+
+
+def _vault_hint(files: Sequence[str], other_hint: str) -> str:
+    """Give the advice for a password from Ansible Vault, after any other hint."""
+    file = files[0] if len(files) == 1 else f"a file such as {files[0]}"
+    advice = f"it is in {file}, which is encrypted with Ansible Vault, {VAULT_ADVICE}"
+    if not other_hint:
+        return f": if {advice}. Otherwise add it to vars"
+    return f"{other_hint} If {advice}" if other_hint.endswith("?") else f"{other_hint}. If {advice}"
+
+
 def undefined_on_some(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
 ) -> list[NamedWarning]:
     """Warn before an apply about the variables for whose lack some targets will fail."""
-    problems = undefined_vars(playbook, plans, files=files, each_use=True)
+    problems = undefined_vars(playbook, plans, files=files, each_use=True, project=project)
     return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
 
 

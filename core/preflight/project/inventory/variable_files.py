@@ -11,7 +11,7 @@ from typing import TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.ansible_vault import VAULT_ADVICE
+from preflight.project.ansible_vault import ENCRYPTED_FILE_MESSAGE
 from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
 from preflight.project.nested import as_dict
 from preflight.project.parsing.source import Builder, Source, parse_source, read_text
@@ -25,11 +25,15 @@ _SUFFIXES = ("", ".yml", ".yaml", ".json")  # in Ansible's order of preference
 
 
 class Layer(msgspec.Struct, frozen=True):
-    """The variables from one place, under the ``name`` that ``inventory show`` prints."""
+    """The variables from one place, under the ``name`` that ``inventory show`` prints.
+
+    ``is_encrypted`` marks a whole file from Ansible Vault, whose variables are unknown.
+    """
 
     name: str
     values: dict[str, object] = {}
     locations: dict[str, Locate] = {}
+    is_encrypted: bool = False
 
     def set(self, name: str, value: object, locate: Locate) -> None:
         """Add or replace a variable."""
@@ -113,10 +117,8 @@ class VariableFiles:
         try:
             text = read_text(path)
             if text.startswith(VAULT_HEADER):
-                hint = f"for each of its values, {VAULT_ADVICE}"
-                message = f"is encrypted with Ansible Vault and is not read: {hint}"
-                self._warn(Warn.ANSIBLE_VAULT.saying(message), path)
-                return layer
+                self._warn(Warn.ANSIBLE_VAULT.saying(ENCRYPTED_FILE_MESSAGE), path)
+                return Layer(layer.name, is_encrypted=True)
             source = parse_source(str(path), text, self._builder)
         except ConfigError as exc:
             self.problems += exc.problems

@@ -144,3 +144,32 @@ def test_vars_of_the_project_still_stand_in_but_with_the_warning(site):
 def test_playbook_with_the_tag_is_told_what_to_write(site):
     with pytest.raises(ConfigError, match=r"secret encrypt NAME.*secret:NAME"):
         site({}, PASSWORD)
+
+
+WHOLE_FILE = "$ANSIBLE_VAULT;1.1;AES256\n3031\n"
+
+
+@pytest.mark.parametrize("place", ["group_vars/all/vault.yml", HOST, DEFAULTS])
+def test_undefined_variable_may_be_in_an_encrypted_file(site, place):
+    ready = site({place: WHOLE_FILE}, "password: '{{ vault_password }}'", "{{ vault_password }}")
+    (error,) = all_errors(ready)
+    assert f"{place}, which is encrypted with Ansible Vault" in error.message
+    assert "secret:NAME in a file that Ansible does not read" in error.message
+    assert "pass -e" not in error.message
+
+
+def test_encrypted_file_of_another_host_is_not_blamed(site):
+    hosts = "pi ansible_host=127.0.0.1\nother ansible_host=127.0.0.2 x=1\n"
+    ready = site({"hosts": hosts, "host_vars/other.yml": WHOLE_FILE}, reads="{{ x }}")
+    (error,) = all_errors(ready)
+    assert "vars.x is not defined on pi: add it to vars" in error.message
+
+
+def test_warning_about_an_encrypted_file_says_how_to_end_it(site):
+    (warning,) = all_warnings(site({HOST: WHOLE_FILE}))
+    assert "a default may take the place" in warning.message
+    setting = "warnings: {ansible_vault: ignore}"
+    assert setting in warning.message
+    assert site({"preflight.yml": CONFIG + setting}).project.warning_levels == {
+        "ansible_vault": "ignore"
+    }
