@@ -351,6 +351,8 @@ def _explain_unreadable(text: str, number: int) -> str:
         return "this is a private key: use the public one, from the .pub file"
     if "BEGIN SSH2 PUBLIC KEY" in text:
         return "this key is in the SSH2 format: convert it with ssh-keygen -i -f FILE"
+    if text.lstrip().startswith(("http://", "https://")):
+        return "a URL is not fetched: save its keys in a file of the project, and name that in src"
     hint = "expected 'ssh-ed25519 AAAA…', after options without spaces; for a file, use src"
     return f"line {number} is not a complete OpenSSH public key: {hint}"
 

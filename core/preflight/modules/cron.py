@@ -195,7 +195,8 @@ def bind_cron(args: Args) -> CronParams:
         return params
     for key in own:
         if getattr(params, key) is None:
-            raise invalid(f"{key} is missing")
+            hint = ": for every minute, as in Ansible, write '* * * * *'"
+            raise invalid(f"{key} is missing{hint if key == 'schedule' else ''}")
     if params.variable is None:
         _check_schedule(params.schedule or "")
         _check_job(params)
@@ -409,10 +410,12 @@ BUILTIN = Builtin(
         "cronvar": "{variable: MAILTO, value: root}",
     },
     param_hints={
-        "minute hour day dom month weekday dow": "write all five in `schedule: 30 3 * * *`",
+        "minute hour day dom month weekday dow": "write all five in `schedule: 30 3 * * *`, with "
+        "* for each that the task leaves out: minute, hour, day, month, weekday",
         "special_time": "put @ before the name, as in `schedule: '@reboot'`",
         "cron_file": "write `file: exhibit`, with the name of a file in /etc/cron.d",
         "env": "set a variable in a task of its own: `{variable: MAILTO, value: root}`",
+        "env=false": "remove it: that is the default",
         "disabled": "write `ensure: absent` to stop the job",
         "disabled=false": "remove it: a job is always enabled",
     },

@@ -72,7 +72,7 @@ from preflight.modules.support.params import (
 from preflight.modules.support.script_output import assign
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.project.parsing.modes import known_mode, parse_mode
-from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
 # The target repeats the test, because only it can resolve links in the parents.
@@ -283,6 +283,9 @@ BUILTIN = Builtin(
         "state": "use 'ensure', which is present by default",
         "state=present state=directory": "remove it: the directory is created by default",
         "state=absent": "write `ensure: absent`",
+        "state=file state=touch": OtherModule("use the module 'file'"),
+        "state=link": OtherModule("use the module 'symlink'"),
+        "state=hard": OtherModule("for a hard link, run ln with 'shell', and give that 'creates'"),
         "recurse": "remove it; for the folder's contents, run chown -R or chmod -R with 'shell', "
         "and give that an 'unless', or every apply shows a change",
         "recurse=false": "remove it: the folder's contents are left alone",

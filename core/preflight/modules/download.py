@@ -352,6 +352,7 @@ BUILTIN = Builtin(
         "url_username": "write the url as https://user:password@host/path",
         "url_password": "write the url as https://user:password@host/path",
         "force": "set 'checksum': a file that differs is downloaded again",
+        "force=false": "remove it: that is the default",
     },
     creates_files=True,
     shares_work=_may_use_controller,

@@ -755,13 +755,19 @@ BUILTIN = Builtin(
     },
     param_hints={
         "state": "use 'ensure' for a file, or else the module 'directory' or 'symlink'",
-        "state=present state=file state=touch": "remove it: the file is created by default",
+        "state=present": "remove it: the file is created by default",
+        "state=touch": "remove it: a missing file is created, but an existing one keeps its time",
+        "state=file": "Ansible never creates the file, but here a missing one is created empty: "
+        "first add a 'stat' task that registers found, then replace this key with "
+        "\"when: found.exists\" beside 'file'",
+        "state=hard": OtherModule("for a hard link, run ln with 'shell', and give that 'creates'"),
         "state=directory": OtherModule("use the module 'directory', as in {path: /srv/films}"),
         "state=link": OtherModule(
             "use the module 'symlink', where 'path' is the link and 'to' is Ansible's 'src'"
         ),
         "state=absent": "write `ensure: absent`; for a folder, use the module 'directory'",
-        "path": "write 'dest' for a file; for a folder, use the module 'directory'",
+        "path": "write 'dest' for a file, which is created empty if it is missing; for a folder, "
+        "use the module 'directory'",
         "recurse": OtherModule(
             "use the module 'directory', as in {path: /srv/films}; for the folder's contents, run "
             "chown -R or chmod -R with 'shell', and give that an 'unless', or every apply shows a "
@@ -771,7 +777,8 @@ BUILTIN = Builtin(
         "mode=preserve": "write the source's mode, such as `mode: '0600'`; without a mode, a new "
         "file gets 0644, or 0755 if its source is executable",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
-        "force": "write 'create_only: true' for force: false",
+        "force": "remove it if it is true: a file that differs is replaced by default",
+        "force=false": "write `create_only: true`",
     },
     trial=_trial,
     creates_files=True,

@@ -146,7 +146,7 @@ _CONFLICTS = {
     "like": ("regex",),
     "block": ("line", "like", "regex", "replace"),
     "marker": ("line", "like", "regex", "replace"),
-    "replace": ("line", "after", "before", "match"),
+    "replace": ("line", "match"),
 }
 _CONTEXT_LINES = 3
 # Raspberry Pi OS leaves such a note in /boot/config.txt and /boot/cmdline.txt.
@@ -195,6 +195,11 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         absent = self.ensure == "absent"
         if absent and self.replace is not None:  # ignoring it would remove the matching lines
             raise ValueError("ensure: absent and replace contradict each other: remove one")
+        if self.replace is not None and (anchors := specified & {"after", "before"}):
+            raise ValueError(
+                f"replace and {min(anchors)} are mutually exclusive: replace works on the whole "
+                "file, so make regex match only the part that you mean"
+            )
         for name, conflicts in _CONFLICTS.items():
             if name in specified and (others := specified.intersection(conflicts)):
                 raise ValueError(f"{name} and {min(others)} are mutually exclusive: remove one")
@@ -467,7 +472,11 @@ def _intent(args: Args) -> str:
 
 _ANCHOR_RULE = (
     "the pattern must match the whole line, with * instead of a regular expression; as in "
-    "Ansible, the last matching line is used"
+    "Ansible, the last matching line is used, but the task fails if no line matches"
+)
+_AT_START = (
+    "write `{before: '*', match: first}`, which needs a file that is not empty, and replaces the "
+    "first match of 'regex' instead of the last"
 )
 BUILTIN = Builtin(
     FileLineParams,
@@ -494,7 +503,12 @@ BUILTIN = Builtin(
     param_hints={
         "insertafter": f"write `after: 'Defaults*'` for ^Defaults: {_ANCHOR_RULE}",
         "insertbefore": f"write `before: 'exit*'` for ^exit: {_ANCHOR_RULE}",
-        "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'",
+        "insertafter=EOF insertbefore=EOF": "remove it: new text goes to the end by default",
+        "insertbefore=BOF": _AT_START,
+        "insertafter=BOF": f"for a block, remove it; for a line, {_AT_START}",
+        "backrefs": "write 'replace' instead of 'line' to use the groups of 'regex'; it replaces "
+        "only the matched text, and in every line, so make 'regex' match the whole line",
+        "mode owner group": "set it in a 'file' task for the same path, after this one",
         "backup": "remove it: no copy of the old file is kept, but a check shows the change",
         "firstmatch": "write 'match: first'",
         "backrefs=false firstmatch=false": "remove it: that is the default",

@@ -325,6 +325,14 @@ BUILTIN = Builtin(
     elevation=ALWAYS,
     lint=_lint,
     ansible={"reboot": "{condition: always}"},
-    param_hints={"reboot_timeout": "write a duration, such as 'timeout: 10m'"},
+    param_hints={
+        "reboot_timeout": "write a duration, such as 'timeout: 10m'",
+        "msg": "remove it: the message cannot be set",
+        "pre_reboot_delay": "remove it; to wait first, run sleep in a task before this one",
+        "post_reboot_delay": "remove it: the task waits until the target is back; for a program "
+        "that starts later, add a 'wait' task",
+        "connect_timeout": "remove it: the task tries to connect until its 'timeout' is over",
+        "test_command": "run it in a 'shell' task after this one, with 'retries'",
+    },
     in_bundle=ManualReboot,
 )

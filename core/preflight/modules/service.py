@@ -782,14 +782,16 @@ BUILTIN = Builtin(
         "startup_type=delayed": "leave it out, and run sc.exe config NAME start= delayed-auto "
         "with 'shell'",
         "enabled": "write 'startup_type: automatic' for true, and 'startup_type: manual' for false",
-        "masked": "for true, write `{state: stopped, startup_type: disabled}`",
+        "masked": "for true, set 'startup_type' to disabled",
         "masked=false": "remove it: a 'startup_type' of automatic or manual unmasks the unit",
-        "daemon_reload": "leave it out, or delete the task if it does nothing else: a service task "
-        "reloads systemd if the files of its unit have changed, or those of the service that its "
-        "timer starts; for a unit without such a task, "
+        "daemon_reload daemon-reload": "leave it out, or delete the task if it does nothing else: "
+        "a service task reloads systemd if the files of its unit have changed, or those of the "
+        "service that its timer starts; for a unit without such a task, "
         "run systemctl daemon-reload in a shell task with on_change",
         "scope": "for a user's unit, write 'user: NAME'; the task needs root, so keep "
         "become, but without a become user",
+        "scope=system": "remove it: that is the default",
+        "scope=global": "run systemctl --global with 'shell'",
     },
     trial=_trial,
 )

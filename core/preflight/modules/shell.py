@@ -469,7 +469,11 @@ BUILTIN = Builtin(
         "command": "{cmd: ldconfig, args: [-v]}",
         "shell raw script": "{script: 'ls /srv | wc -l'}",
     },
-    param_hints={"chdir": "write 'working_dir'", "executable": "use 'cmd' with args: [-c, '…']"},
+    param_hints={
+        "argv": "write its first entry as 'cmd', and the others as 'args'",
+        "chdir": "write 'working_dir'",
+        "executable": "use 'cmd' with args: [-c, '…']",
+    },
     trial=_trial,
     creates_files=True,
     is_command=True,

@@ -56,7 +56,7 @@ from preflight.modules.support.params import (
 from preflight.modules.support.script_output import assign, padded
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.transfers.links import REPLACE_LINK
-from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.warnings import NamedWarning
 
 _INSPECT = r"""
@@ -247,5 +247,8 @@ BUILTIN = Builtin(
         "state": "use 'ensure', which is present by default",
         "state=present state=link": "remove it: the link is created by default",
         "state=absent": "write `ensure: absent`",
+        "state=file state=touch": OtherModule("use the module 'file'"),
+        "state=directory": OtherModule("use the module 'directory'"),
+        "state=hard": OtherModule("for a hard link, run ln with 'shell', and give that 'creates'"),
     },
 )

@@ -570,13 +570,19 @@ BUILTIN = Builtin(
         "name": "write 'packages: [mpv]'",
         "state": "give each entry of 'packages' that value as its 'ensure'",
         "state=present state=installed": "remove it: the packages are installed by default",
+        "state=build-dep": "run apt-get build-dep with 'shell'",
+        "state=fixed": "run apt-get install --fix-broken with 'shell'",
+        "allow_downgrade allow-downgrade allow_downgrades allow-downgrades": "remove it: a package "
+        "with a 'version' gets that version, even if it is older",
         "state=latest": "write 'packages: [{name: mpv, ensure: latest}]'",
         "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'",
         "upgrade=safe upgrade=dist upgrade=full": "write `upgrade: true`, which is like safe",
-        "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller",
+        "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller; "
+        "for a URL, use 'download' first",
         "install_recommends": "remove it: recommended packages are always left out; to get them, "
         "see 'preflight help recommended packages'",
-        "update_cache": "leave it out: the index is updated when that is necessary",
-        "cache_valid_time": "leave it out: the index is updated when that is necessary",
+        "install_recommends=false": "remove it: recommended packages are always left out",
+        "update_cache update-cache cache_valid_time": "leave it out: the index is updated when "
+        "that is necessary",
     },
 )

@@ -600,6 +600,8 @@ BUILTIN = Builtin(
     param_hints={
         "comment": "remove it, or run usermod --comment with 'shell'",
         "move_home": "remove it: the contents move when 'home' changes",
+        "move_home=false": "the contents move when 'home' changes; to leave them, run "
+        "usermod --home with 'shell' instead",
         "password_never_expires": "remove it, or write `password_expires: true` for false",
         "password_expire_max password_expire_min password_expire_warn": "run chage with 'shell'",
         "append groups_action": "remove it: by default, 'groups' only adds",

@@ -267,7 +267,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return
         others = (index for index in found if _is_active(lines[index]))
         if other := next((index + 1 for index in others if not self._equals(lines[index])), 0):
-            hint = "set match to all, first or last, or narrow the pattern"
+            hint = (
+                "write match: last for Ansible's behaviour, or narrow the pattern; "
+                "match: all overwrites every match"
+            )
             warnings.append(
                 Warn.AMBIGUOUS_LINE.saying(
                     f"line {other} matches too, but only the last match is set: {hint}"

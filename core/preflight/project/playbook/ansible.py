@@ -45,7 +45,8 @@ MODULE_HINTS = by_name(
         "apt_key": (
             "to add a key, write `file: {src: player.asc, dest: /etc/apt/trusted.gpg.d/player.asc, "
             "mode: '0644'}`, with .gpg for a binary key; if the repository's line has "
-            "[signed-by=PATH], make that path the dest"
+            "[signed-by=PATH], make that path the dest; for a key at a URL, use 'download' with "
+            "the same dest"
         ),
         "apt_repository": (
             "to add one, write "
@@ -54,6 +55,7 @@ MODULE_HINTS = by_name(
             "needs [signed-by=PATH] after deb"
         ),
         "block": f"blocks are not supported: {_MOVE_TASKS}",
+        "blockinfile": f"if the task has its own marker, keep that one; {MISSING_FILE}",
         "fetch": "run the command 'preflight fetch'",
         "git": (
             "write `{uses: preflight/linux-git-sync, with: {repo: URL, dest: /srv/site}}`, "
@@ -65,7 +67,7 @@ MODULE_HINTS = by_name(
         "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
         "include_vars": _MOVE_VARS,
         "ini_file": "if the section may be missing, add its heading with another such task first",
-        "lineinfile blockinfile": MISSING_FILE,
+        "lineinfile": MISSING_FILE,
         "local_action": (
             "a task always runs on its target: use another playbook; a wait_for after a restart "
             "is not needed, since the module 'reboot' waits itself"
@@ -162,6 +164,7 @@ KEYWORD_HINTS = by_name(
 _OTHER_LOOP = "write `for_each: [a, b]`, or give 'for_each' a template that builds the list"
 _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
 _OFF = ("false", "no", "off", "0")
+_PLAY_KEYS = ("hosts", "tasks", "roles", "import_playbook", "ansible.builtin.import_playbook")
 _TASK_LISTS = ("tasks", "pre_tasks", "post_tasks", "handlers", "block")
 
 
@@ -216,6 +219,11 @@ def params_note(module: str, params: object) -> str:
 def is_off(value: object) -> bool:
     """Return whether a value is written as one of Ansible's words for false."""
     return str(value).lower() in _OFF
+
+
+def has_plays(entries: object) -> bool:
+    """Return whether a list holds Ansible's plays, as opposed to tasks."""
+    return any(key in as_dict(entry) for entry in as_list(entries) for key in _PLAY_KEYS)
 
 
 def foreign_keys(

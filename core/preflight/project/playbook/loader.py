@@ -14,7 +14,7 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.project.nested import as_dict, as_list, as_str
 from preflight.project.parsing.source import Source, read_source
 from preflight.project.parsing.suggest import did_you_mean, nearest
-from preflight.project.playbook.ansible import foreign_keys
+from preflight.project.playbook.ansible import foreign_keys, has_plays
 from preflight.project.playbook.config_namesakes import with_config_files
 from preflight.project.playbook.expansion import ActionFile, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
@@ -101,6 +101,11 @@ class _Loader:
         document: object = {} if source.data is None else source.data
         if isinstance(document, list):
             message = "a playbook must be a map, got a list: indent the list under 'tasks:'"
+            if has_plays(source.data):
+                message = (
+                    "a playbook must be a map, got a list of plays: write one play per file, "
+                    "without the dash before it"
+                )
             hints = [
                 source.problem(hint, key_path, key=True)
                 for key_path, hint in foreign_keys(source.data, self._builtins)
