@@ -244,7 +244,7 @@ def test_unindented_params_are_reported_once(tmp_path: Path) -> None:
         ("{run: {cmd: x}, vars: {a: 1}}", "unknown key 'vars': tasks have no variables: define"),
         (
             "{pause: {seconds: 1}}",
-            "unknown key 'pause': write `shell: {cmd: sleep",
+            "unknown key 'pause': to wait for a time, write `shell: {cmd: sleep",
         ),
         ("{run: {cmd: x}, notify: y}", "unknown key 'notify': list the handler as a later task"),
         ("{run: {cmd: x}, serial: 1}", "unknown key 'serial': write `throttle: 1` on a task"),
