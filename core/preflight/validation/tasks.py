@@ -387,11 +387,8 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
 
 def _clone_hint(path: Path) -> str:
     """Say why a fresh clone lacks a source, and how it can do without."""
-    return (
-        f"; Git ignores it, so copy or build it first{Advice.SKIP_BY_TAG}"
-        if would_ignore(path)
-        else ""
-    )
+    hint = f"; Git ignores it, so copy or build it first{Advice.SKIP_BY_TAG}"
+    return hint if would_ignore(path) else ""
 
 
 def _subfolder_hint(source: str, path: Path) -> str:
