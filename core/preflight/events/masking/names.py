@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 
 _PASSWORD = re.compile(
-    r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|api[_-]?key)$"
+    r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|psk|api[_-]?key)$"
     r"|^ansible_\w+_pass$",
     re.IGNORECASE,
 )
 # Enough to hide a value, but too often something else to warn about it.
-_MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|psk)$", re.IGNORECASE)
+_MAYBE_PASSWORD = re.compile(r"(^|[_-])pass$", re.IGNORECASE)
 
 
 def is_sensitive_name(key: str) -> bool:

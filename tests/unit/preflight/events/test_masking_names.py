@@ -12,7 +12,7 @@ from preflight.events.masking.names import is_plaintext_password, is_sensitive_n
         ("password", True, True),
         ("CMS_API_KEY", True, True),
         ("ansible_become_pass", True, True),
-        ("wifi_psk", True, False),
+        ("wifi_psk", True, True),
         ("bypass", False, False),
         ("password_file", False, False),
     ],
