@@ -554,6 +554,8 @@ def _effects(args: Args) -> Effects:
     return Effects(touches, reach="installation", claims=claims)
 
 
+_FOR_A_LIST = ", with 'for_each' and the name '{{ item }}' if a variable lists them"
+
 BUILTIN = Builtin(
     SystemPackageParams,
     SystemPackageModule(),
@@ -574,8 +576,10 @@ BUILTIN = Builtin(
         "state=fixed": "run apt-get install --fix-broken with 'shell'",
         "allow_downgrade allow-downgrade allow_downgrades allow-downgrades": "remove it: a package "
         "with a 'version' gets that version, even if it is older",
-        "state=latest": "write 'packages: [{name: mpv, ensure: latest}]'",
-        "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'",
+        "state=latest": f"write 'packages: [{{name: mpv, ensure: latest}}]'{_FOR_A_LIST}; "
+        "for the name '*', write `upgrade: true` instead",
+        "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'"
+        + _FOR_A_LIST,
         "upgrade=safe upgrade=dist upgrade=full": "write `upgrade: true`, which is like safe",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller; "
         "for a URL, use 'download' first",

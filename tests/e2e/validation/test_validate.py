@@ -165,7 +165,8 @@ def test_wrong_type_is_reported_despite_target_dependent_params(tmp_path: Path) 
     )
     result = preflight(tmp_path, "validate", "play.yml")
     message = (
-        "content must be a string or a number or true or false, got a map: write {{ … | tojson }}"
+        "content must be a string or a number or true or false, got a map: "
+        "for JSON, write {{ … | tojson }}"
     )
     assert result.err.splitlines() == [f"play.yml:3: task 'file': {message}"]
 

@@ -75,7 +75,8 @@ def describe_violations(
     errors = violations(dict(args), kind, templates=templates)
     messages = (f"{json_pointer(error.path)[1:]} {error.message}".strip() for error in errors)
     return "; ".join(
-        f"{error}: write {{{{ … | tojson }}}}" if _AS_TEXT(error) else error for error in messages
+        f"{error}: for JSON, write {{{{ … | tojson }}}}" if _AS_TEXT(error) else error
+        for error in messages
     )
 
 

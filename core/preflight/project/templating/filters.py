@@ -472,7 +472,8 @@ TESTS: Mapping[str, object] = {
 }
 
 _NO_LOOKUPS = (
-    "send a file with 'src' or 'content_template', read a password with secret('NAME'), "
+    "send a file with 'src' or 'content_template' and a folder with 'sync', read a password with "
+    "secret('NAME'), "
     'and pass other values with -e: for this computer\'s environment, write -e NAME="$NAME", '
     "since env.NAME is the target's"
 )

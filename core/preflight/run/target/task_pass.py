@@ -30,9 +30,7 @@ from preflight.run.task.results import absent_results, with_earlier_changes
 from preflight.run.task.task_run import TaskRun, resolve_task
 from preflight.warnings import NamedWarning, Warn
 
-_LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying(
-    "due, but left out by the tags: apply without them, or give a handler the tags of its causes"
-)
+_LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying("due, but left out by the tags: apply without them")
 
 
 class TaskPass:

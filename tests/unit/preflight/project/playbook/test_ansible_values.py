@@ -112,3 +112,17 @@ def test_handler_of_another_role_follows_the_call_of_the_role(tmp_path):
     site.apply()
     site.apply()
     assert site.read("log") == "x\n"
+
+
+def test_advice_for_latest_packages_covers_a_list_and_the_whole_system(tmp_path):
+    site = Site(tmp_path)
+    site.playbook({"system_package": {"name": "*", "state": "latest"}})
+    output = " ".join(site.run("validate", "site.yml", code=2).split())
+    assert "with 'for_each' and the name '{{ item }}' if a variable lists them" in output
+    assert "for the name '*', write `upgrade: true`" in output
+    latest = {"packages": [{"name": "{{ item }}", "ensure": "latest"}]}
+    site.playbook(
+        {"system_package": latest, "for_each": ["vim", "git"]},
+        {"system_package": {"upgrade": True}},
+    )
+    site.run("validate", "site.yml")
