@@ -85,6 +85,7 @@ from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
+    ansible_vars_in_roles,
     guarded_ansible_vars,
     hidden_vars,
     items_in_conditional_names,
@@ -257,6 +258,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += overridden_import_vars(self.playbook, self.plans)
         warnings += changed_variables(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
+        warnings += ansible_vars_in_roles(self.playbook, self.plans, self.templates)
         warnings += undefined_in_conditions(self.playbook, self.plans)
         warnings += items_in_conditional_names(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)

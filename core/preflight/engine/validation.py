@@ -92,7 +92,16 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     """Return all warnings, including those that only ``validate`` reports."""
     finders = _VALIDATE_ONLY.values()
     found = (warning for find in finders for warning in find(prepared))
-    return [*prepared.warnings(), *found, *_undefined_in_optional_templates(prepared)]
+    undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]
+    return [*prepared.warnings(), *found, *undefined]
+
+
+def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:
+    """Yield the undefined variables behind a true condition, which a run's ``-e`` may change."""
+    playbook, plans, files = prepared.playbook, prepared.plans, prepared.templates
+    found = undefined_vars(playbook, plans, conditional=True, files=files, project=prepared.project)
+    for problem in found:
+        yield playbook.as_warning(Warn.UNDEFINED_NAME, problem)
 
 
 def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarning]:

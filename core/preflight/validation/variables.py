@@ -34,8 +34,10 @@ from preflight.project.playbook.task_name import item_in_name_message, item_path
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.templating import ansible_names
+from preflight.project.templating.scope import WITH_TAGS
 from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import OVERRIDE_FORMS, value_at
+from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
@@ -57,6 +59,7 @@ def undefined_vars(
     *,
     on_all: bool = False,
     each_use: bool = False,
+    conditional: bool = False,
     files: Mapping[str, Sequence[TemplateFile]] = {},
     project: Project | None = None,
 ) -> list[Problem]:
@@ -66,11 +69,13 @@ def undefined_vars(
     import. With ``on_all``, report only variables that no target defines. ``files`` maps task keys
     to their template files. A name is reported where it is first used, unless ``each_use`` is set.
     With the ``project``, the advice allows for its files that Ansible Vault encrypted.
+    With ``conditional``, report instead the uses whose conditions the variables alone make true.
     """
     if playbook.is_partial:
         return []
     steps = (*playbook.tasks, *actions_of(playbook.tasks))
-    needed = {step.key: (step, _needed(step, files)) for step in steps}
+    find_needed = _needed_if_enabled if conditional else _needed
+    needed = {step.key: (step, find_needed(step, files)) for step in steps}
     roles = {key: _role_action(step) for key, (step, _) in needed.items()}
     scope_of = {key: action.key if action else "" for key, action in roles.items()}
     actions = {scope_of[key]: action for key, action in roles.items()}
@@ -84,11 +89,14 @@ def undefined_vars(
         if not any(any(_undefined(scopes[scope], paths)) for scope, paths in all_needed.items()):
             continue  # fast path for most targets of a fleet
         running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
-        reads = {step.key: task.reads for task in running for step in (task, *task.actions)}
-        for key, results in reads.items():
-            defined = scopes[scope_of[key]]
+        tasks = {step.key: task for task in running for step in (task, *task.actions)}
+        for key, task in tasks.items():
+            defined, results = scopes[scope_of[key]], task.reads
             defined = defined | dict.fromkeys(results.values()) if results else defined
             for name in _undefined(defined, needed[key][1]):
+                has_own_warning = conditional and _lacking_name(name.split("."))
+                if has_own_warning or (conditional and not is_enabled(needed[key][0], task, plan)):
+                    continue
                 missing.setdefault((key, name), []).append(plan.host.name)
                 if _value(defined, tuple(name.split("."))) == ENCRYPTED:
                     encrypted.add((key, name))
@@ -321,6 +329,62 @@ def guarded_ansible_vars(
                 yield playbook.warning(_ansible_variable(name), "vars")
 
 
+def ansible_vars_in_roles(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> Iterator[NamedWarning]:
+    """Warn about Ansible's own variables in the ``defaults`` and ``vars`` that a task reads."""
+    role_values = every_value({}, playbook.tasks)
+    known = {task.register for task in playbook.tasks} | set(role_values)
+    pending = {
+        (variable, name)
+        for variable, values in role_values.items()
+        for name in _lacking_names(values)
+        if not any(name.split(".")[0] in names for names in (known, *(p.vars for p in plans)))
+    }
+    for task in playbook.tasks:
+        if not (pending and roles_around(task.action)):
+            continue
+        texts = list(texts_of(task))
+        inputs = texts[0].inputs
+        texts += [Text(f.text, f.names, inputs, file=True) for f in files.get(task.key, ())]
+        mentioned = mentioned_names(role_values, texts) or ()
+        for plan in plans:
+            if not any(variable in mentioned for variable, _ in pending):
+                break
+            for variable, name in sorted(pending & _hidden_by_role(task, texts, plan, files)):
+                warning = task.warning(_ansible_variable(name, f"vars.{variable}: "))
+                if not warning.is_waived:
+                    pending.remove((variable, name))
+                    yield warning
+
+
+def _hidden_by_role(
+    task: TaskSpec, texts: Sequence[Text], plan: TargetPlan, files: TemplateFiles
+) -> set[tuple[str, str]]:
+    """Return each variable of a role that a task reads, with a name of Ansible in its value."""
+    if task.key in plan.skipped_by_tag or all(task.key != each.key for each in plan.all_tasks):
+        return set()
+    found = {
+        (variable, name)
+        for variable, value in role_values_read(task, texts, plan)
+        for name in _lacking_names(value)
+    }
+    undefined = _undefined(_inside(task.action, _defined(plan)), _needed(task, files))
+    errors = {_lacking_name(name.split(".")) for name in undefined}
+    return {(variable, name) for variable, name in found if name not in errors}
+
+
+def _lacking_names(value: object) -> set[str]:
+    """Return the names in a variable's templates that only Ansible defines."""
+    texts = [text for text in texts_in(value) if has_template(text) and _ANSIBLE_NAME.search(text)]
+    if not texts:
+        return set()
+    from preflight.validation.conditions import variable_paths
+
+    templates = (Text(text, file=text.startswith(WITH_TAGS)) for text in texts)
+    return {_lacking_name(path) for text in templates for path in variable_paths(text)} - {""}
+
+
 def _lacking_name(path: Sequence[str]) -> str:
     """Return the name at the start of ``path`` if only Ansible defines it, else ``""``."""
     match path:
@@ -333,9 +397,9 @@ def _lacking_name(path: Sequence[str]) -> str:
             return ""
 
 
-def _ansible_variable(name: str) -> NamedWarning:
+def _ansible_variable(name: str, place: str = "") -> NamedWarning:
     hint = ansible_names.hint_for(name.split("."))
-    return Warn.UNDEFINED_NAME.saying(f"{name} is only defined in Ansible{hint}")
+    return Warn.UNDEFINED_NAME.saying(f"{place}{name} is only defined in Ansible{hint}")
 
 
 def _local_names(step: TaskSpec | Action) -> Iterator[str]:
@@ -384,6 +448,25 @@ def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     if isinstance(step.when, str):  # the condition may guard the other variables
         names = step.item_names if isinstance(step, TaskSpec) else ()
         return _without_inputs(required_vars(step.when, condition=True, names=names), outer)
+    return _needed_to_run(step, files)
+
+
+def _needed_if_enabled(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+    """Return what a conditional step needs, except in conditions, which have their own warning."""
+    if all(each.when in (None, True) for each in (step, *step.actions)):
+        return frozenset()
+    paths = _needed_to_run(step, files) - _needed(step, files)
+    if isinstance(step, Action):
+        return paths
+    for text in texts_of(step):
+        if text.condition or step.module == "assert":
+            paths -= required_vars(text.text, condition=text.condition, names=text.names)
+    return paths
+
+
+def _needed_to_run(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+    """Return the variables that a step needs once its conditions hold."""
+    outer = step.action if isinstance(step, TaskSpec) else step.outer
     required = required_vars(step.name)
     if isinstance(step, Action):
         required |= _required_by(step.inputs.given)
