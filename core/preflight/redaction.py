@@ -8,13 +8,16 @@ has no mode to go by: its old value is hidden in any project that has or had sec
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 
 from preflight.events import Change
+from preflight.events.masking import MASK
 from preflight.events.masking.credentials import has_credential
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.module import Args, TaskContext
 from preflight.warnings import NamedWarning, Warn
 
 _OLD_VALUE = "(old value hidden)"
+_CONTENT_PARAMS = ("content", "line", "block", "replace")
 
 
 def is_private_mode(mode: int | None) -> bool:
@@ -30,6 +33,14 @@ def redact_content(
         text = f"{change.before or ''}\n{change.after or ''}"
         show_diff = not (private or ctx.used_secrets or is_sensitive(text, ctx))
     return change if show_diff else hidden(change)
+
+
+def without_hidden_content(args: Args, public_content: Callable[[Args], Args] | None) -> Args:
+    """Mask the params with a file's content, if the task's own params hide it in the diff."""
+    is_private = public_content is not None and not public_content(args)
+    if not is_private and args.get("show_diff") is not False:
+        return args
+    return {**args, **{name: MASK for name in _CONTENT_PARAMS if args.get(name)}}
 
 
 def is_sensitive(text: str, ctx: TaskContext) -> bool:

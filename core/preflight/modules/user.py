@@ -61,6 +61,7 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.events.masking.names import PASSWORD_HASH
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
@@ -103,9 +104,6 @@ _SYSTEM_PARENTS = ("/", "/usr", "/usr/local", "/var", "/etc", "/boot", "/bin", "
 _FIRST_REGULAR_UID = 1000
 _IN_USE = 8  # the exit code of userdel and usermod
 _LOCK_MARKER = re.compile(r"[!*]+|!locked|\*(LK|NP|LOCKED)\*")
-_MODULAR_HASH = re.compile(
-    r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
-)
 _CRYPT_SHAPE = re.compile(r"[$!*]\S*|_[./A-Za-z0-9]{19}|[./A-Za-z0-9]{13}|x|NP")
 
 # Requires a complete line, so that a truncated password is never used.
@@ -185,7 +183,7 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     other groups, unless you set `only_groups`."""
     only_groups: bool = False
     """Removes the account from groups that `groups` does not list. It stays in its primary group,
-    or on Windows in `Users`."""
+    or on Windows in `Users`. If a template gives `none` for `groups`, it stays in all of them."""
     home: Path_ | None = None
     """POSIX only: the home folder. The contents of the old home move there, unless the new folder
     already exists."""
@@ -351,6 +349,8 @@ def bind_user(args: Args) -> UserParams:
             fix += "add 'only_groups: true'"
         raise invalid(f"groups must be a list, got a text: {fix}")
     params = bind(args, UserParams)
+    if args.get("groups", []) is None:  # unlike an empty list, it says nothing about the groups
+        params = msgspec.structs.replace(params, only_groups=False)
     kind, secret = params.secret
     if any(char in secret for char in "\n\r\0"):
         raise invalid("a password cannot contain a line break or NUL")
@@ -362,7 +362,7 @@ def bind_user(args: Args) -> UserParams:
         if _LOCK_MARKER.fullmatch(secret):
             problem = "password is plain text, so this lock marker would open the account"
             raise invalid(f"{problem}: use password_hash, or on Windows enabled: false")
-        if _MODULAR_HASH.fullmatch(secret):
+        if PASSWORD_HASH.fullmatch(secret):
             problem = "password is plain text, so this hash would itself be the password"
             raise invalid(f"{problem}: use password_hash, or on Windows the password itself")
     for name in ("home", "shell"):
@@ -599,6 +599,10 @@ BUILTIN = Builtin(
     ansible={"user": "{name: guide, groups: [video]}"},
     param_hints={
         "comment": "remove it, or run usermod --comment with 'shell'",
+        "createhome create_home": "remove it: an account gets a home, but a system account "
+        "only if you set 'home'",
+        "createhome=false create_home=false": "only a system account is created without a home: "
+        "write `system: true`, and leave out 'home'",
         "move_home": "remove it: the contents move when 'home' changes",
         "move_home=false": "the contents move when 'home' changes; to leave them, run "
         "usermod --home with 'shell' instead",

@@ -40,6 +40,8 @@ SAFEGUARDS = frozenset(
         *("path", "program", "regex", "user", "validate"),
     }
 )
+# The same for ``none``, which is also the value of a variable that was left blank in YAML.
+_NEVER_NONE = frozenset({"action", "create_only", "exclude", "keep", "path", "values"})
 _TYPES = {
     "string": "a string",
     "integer": "an integer",
@@ -73,26 +75,33 @@ def convert(data: object, kind: type[T]) -> T:
 
 
 def omit_empty(data: object, kind: type) -> object:
-    """Return params without the optional texts that are ``''`` and cannot be, at any depth.
+    """Return params without the optional texts that are ``''`` and cannot be, at any depth."""
+    return _omit(data, _type_info(kind), "", _empty_means_unset)
 
-    A template has no other way to leave a param out.
-    """
-    return _omit_empty(data, _type_info(kind))
+
+def omit_none(data: object, kind: type) -> object:
+    """Return params without the optional ones that are ``None`` and cannot be, at any depth."""
+    return _omit(data, _type_info(kind), None, _none_means_unset)
 
 
 _type_info = cache(inspect.type_info)
 
 
-def _omit_empty(data: object, info: inspect.Type) -> object:
+def _omit(
+    data: object, info: inspect.Type, blank: object, means_unset: Callable[[inspect.Field], bool]
+) -> object:
     for option in _options(info):
         if isinstance(option, inspect.ListType) and isinstance(data, list):
-            return [_omit_empty(item, option.item_type) for item in cast("list[object]", data)]
+            items = cast("list[object]", data)
+            return [_omit(item, option.item_type, blank, means_unset) for item in items]
         if isinstance(option, inspect.StructType) and isinstance(data, dict):
             fields = {field.encode_name: field for field in option.fields}
             return {
-                name: _omit_empty(value, fields[name].type) if name in fields else value
+                name: _omit(value, fields[name].type, blank, means_unset)
+                if name in fields
+                else value
                 for name, value in cast("dict[str, object]", data).items()
-                if not (value == "" and name in fields and _empty_means_unset(fields[name]))
+                if not (value == blank and name in fields and means_unset(fields[name]))
             }
     return data
 
@@ -116,6 +125,13 @@ def _empty_means_unset(field: inspect.Field) -> bool:
         )
         for option in _options(field.type)
     )
+
+
+def _none_means_unset(field: inspect.Field) -> bool:
+    if field.required or field.encode_name in _NEVER_NONE:
+        return False
+    takes_none = (inspect.NoneType, inspect.AnyType, inspect.CustomType)
+    return not any(isinstance(option, takes_none) for option in _options(field.type))
 
 
 def violations(
@@ -159,9 +175,13 @@ def _may_become_valid(data: Mapping[str, object], kind: type) -> bool:
     """Return whether the rules of a struct may hold after rendering, which can unset a param."""
     emptied = {name: "" if is_lone_template(value) else value for name, value in data.items()}
     optional = emptied.keys() - as_dict(omit_empty(emptied, kind)).keys()
+    required = {field.encode_name for field in msgspec.structs.fields(kind) if field.required}
+    may_be_none = {name for name in data if is_lone_template(data[name])} - required
+    choices = [(), optional, may_be_none]
+    choices += [each for name in may_be_none for each in ({name}, may_be_none - {name})]
     return any(
         _needs_rendering({name: data[name] for name in data if name not in unset}, kind)
-        for unset in ((), optional, *([name] for name in optional))
+        for unset in choices
     )
 
 

@@ -9,8 +9,12 @@ _PASSWORD = re.compile(
     r"|^ansible_\w+_pass$",
     re.IGNORECASE,
 )
-# Enough to hide a value, but too often something else to warn about it.
-_MAYBE_PASSWORD = re.compile(r"(^|[_-])pass$", re.IGNORECASE)
+# Enough to hide a value, but too often no plain password to warn about it.
+_MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|password[_-]hash|authorization)$", re.IGNORECASE)
+PASSWORD_HASH = re.compile(
+    r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
+)
+"""A hash as in /etc/shadow, which may be locked."""
 
 
 def is_sensitive_name(key: str) -> bool:
@@ -22,6 +26,6 @@ def is_plaintext_password(key: object, value: str) -> bool:
     """Return whether a password's key has a literal value, not a template or secret reference."""
     is_literal = bool(value) and "{{" not in value and not value.startswith("secret:")
     is_switch = value.lower() in ("true", "false", "yes", "no", "on", "off")  # show_password: no
-    is_lock = not value.strip("!*")  # as in /etc/shadow
+    is_lock_or_hash = not value.strip("!*") or bool(PASSWORD_HASH.fullmatch(value.strip()))
     has_password_key = isinstance(key, str) and bool(_PASSWORD.search(key))
-    return has_password_key and is_literal and not is_switch and not is_lock
+    return has_password_key and is_literal and not is_switch and not is_lock_or_hash

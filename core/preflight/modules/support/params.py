@@ -21,7 +21,7 @@ from preflight.project.parsing.source import json_pointer
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
 from preflight.project.playbook.model import resolve_source, users_folder
 from preflight.project.playbook.source_hints import missing_source_hint
-from preflight.project.schema import omit_empty, violations
+from preflight.project.schema import omit_empty, omit_none, violations
 from preflight.system import packed
 
 Scalar = str | int | float | bool
@@ -56,12 +56,12 @@ T = TypeVar("T", bound=msgspec.Struct)
 def bind(args: Mapping[str, object], kind: type[T]) -> T:
     """Convert rendered params to ``kind``, parsing numbers and booleans from text.
 
-    An optional text that cannot be empty is unset if it is. Raises :class:`ModuleError` with
-    ``Reason.INVALID_PARAMS``.
+    An optional param is unset if it is ``None``, or an empty text that it cannot be. Raises
+    :class:`ModuleError` with ``Reason.INVALID_PARAMS``.
     """
     with suppress(msgspec.ValidationError):
         return msgspec.convert(dict(args), kind, strict=False)
-    args = as_dict(omit_empty(dict(args), kind))
+    args = as_dict(omit_none(omit_empty(dict(args), kind), kind))
     try:
         return msgspec.convert(args, kind, strict=False)
     except msgspec.ValidationError as exc:

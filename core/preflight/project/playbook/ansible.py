@@ -157,7 +157,13 @@ KEYWORD_HINTS = by_name(
         ),
         "with_fileglob": "list the files in `for_each: [a, b]`, or copy their folder with 'sync'",
         "with_dict": (
-            "write `for_each: '{{ vars.films | items }}'`; item[0] is the key and item[1] the value"
+            "write `for_each: '{{ films | dict2items }}'`; item.key and item.value stay as they are"
+        ),
+        "with_subelements": (
+            "loop over the outer list if the param takes a list, as 'key' of 'authorized_key' "
+            "does; to keep item.0 and item.1 for the 'files' of 'users', write "
+            "`{for_each: \"{{ users | product(users | map(attribute='files') | flatten "
+            '| unique(case_sensitive=true)) }}", when: item.1 in item.0.files}`'
         ),
     }
 )

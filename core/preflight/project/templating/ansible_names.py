@@ -170,6 +170,7 @@ _OTHERS = {
     "ansible_memfree_mb": "write `facts.memory.available_gb`, which is in GiB",
     "ansible_mounts": "choose from `facts.disks`",
     "ansible_pkg_mgr": "write `facts.os.package_manager`",
+    "ansible_processor": f"{_CUSTOM_FACT}, such as cpu: grep -m1 'model name' /proc/cpuinfo",
     "ansible_processor_nproc": "write `facts.cpus`",
     "ansible_product_name": "write `facts.machine.model`",
     "ansible_product_serial": "write `facts.machine.serial`",
@@ -185,10 +186,20 @@ _OTHERS = {
     "inventory_dir playbook_dir role_path": (
         "write a relative path, which is searched beside the action or playbook"
     ),
-    "omit": "write `''`: an optional param that is empty counts as left out",
+    "omit": "write `none`: an optional param that is none counts as left out",
 }
 HINTS = {name: hint for names, hint in _OTHERS.items() for name in names.split()}
 """What to write for the common names that do not work here."""
+
+# Ansible has these too, so they are no typos, however much they resemble one of NAMES.
+_RARE_NAMES = re.compile(
+    r"ansible_(architecture2|apparmor|cmdline|devices|dns|fips|kernel_version|lvm|machine_id"
+    r"|memory_mb|netbios_name|os_name|proc_cmdline|selinux|swap(free|total)_mb|uptime_seconds"
+    r"|version|hostnqn|user_(gecos|gid|shell|sid|uid)|processor_(cores|threads_per_core)"
+    r"|distribution_(minor_version|file_\w+)|system_(capabilities\w*|description)"
+    r"|(bios|board|chassis|effective|os_install|os_product|play|product|python|real|ssh_host_key"
+    r"|userspace|virtualization|windows)_\w+|python|become(_user|_method)?|password)"
+)
 
 _MENTION = re.compile(
     r"""\bansible_(?:facts(?:\.get\(\s*['"]|\.|\[\s*['"])(\w+)\b(?!['"]\s*[~+])|(\w*))"""
@@ -198,7 +209,7 @@ _MENTION = re.compile(
 def has_own_hint(path: Sequence[str]) -> bool:
     """Return whether ``path`` starts with a name that Ansible defines, and so is no typo."""
     name = PREFIX + path[1] if path[0] == ALL_FACTS and len(path) > 1 else path[0]
-    return name in HINTS or name in NAMES
+    return name in HINTS or name in NAMES or bool(_RARE_NAMES.fullmatch(name))
 
 
 def hint_for(path: Sequence[str]) -> str:
@@ -207,13 +218,16 @@ def hint_for(path: Sequence[str]) -> str:
     if name == ALL_FACTS and len(path) > 1:
         name = PREFIX + path[1]
         if path[1] not in FACTS and name not in HINTS:
-            return did_you_mean(path[1], FACTS) or f": {_CUSTOM_FACT}"
+            guess = "" if has_own_hint(path) else did_you_mean(path[1], FACTS)
+            return guess or f": {_CUSTOM_FACT}"
     if hint := NAMES[name].hint if name in NAMES else HINTS.get(name):
         return f": {hint}"
     if name in NAMES or not name.startswith(PREFIX):
         return ""
     similar = did_you_mean(name.removeprefix(PREFIX), [key.removeprefix(PREFIX) for key in NAMES])
-    return did_you_mean(name, NAMES) if similar else f": add it to vars, or {_CUSTOM_FACT}"
+    if similar and not has_own_hint(path):
+        return did_you_mean(name, NAMES)
+    return f": add it to vars, or {_CUSTOM_FACT}"
 
 
 def of_host(target: TargetNames) -> dict[str, object]:

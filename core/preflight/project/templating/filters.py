@@ -472,10 +472,10 @@ TESTS: Mapping[str, object] = {
 }
 
 _NO_LOOKUPS = (
-    "send a file with 'src' or 'content_template' and a folder with 'sync', read a password with "
-    "secret('NAME'), "
-    'and pass other values with -e: for this computer\'s environment, write -e NAME="$NAME", '
-    "since env.NAME is the target's"
+    "for the common lookups, send a file with 'src' or 'content_template' and a folder with "
+    "'sync', read a password with secret('NAME'), join lists with + or flatten, and pass this "
+    "computer's environment with -e NAME=\"$NAME\", since env.NAME is the target's; "
+    "others may have no equivalent"
 )
 _NO_TIME = "leave it out, since the time would be a change in every run"
 _NO_ADDRESSES = "take the address apart with split('/'), or give each part a variable"

@@ -15,6 +15,7 @@ from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
 from preflight.project.templating.scope import template_error
 from preflight.project.templating.template import render
+from preflight.redaction import without_hidden_content
 from preflight.run.context import TargetContext
 from preflight.run.inputs.displayed_params import display_params
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -110,7 +111,8 @@ class TaskReport:
         """Record the task's params, as digests and as display text."""
         if self._context.digests is not None and not self._context.dry_run:
             self.param_digests |= self._context.digests.of(args)
-        self._display_params = display_params(args, self._context.mask)
+        shown = without_hidden_content(args, self._inputs.module.public_content)
+        self._display_params = display_params(shown, self._context.mask)
 
     def is_caused_by_controller(self, exc: PreflightError) -> bool:
         """Return whether a failure is due to files that no task of this target can change."""

@@ -4,6 +4,8 @@ import pytest
 
 from preflight.events.masking.credentials import has_credential, without_credentials
 from preflight.events.masking.names import is_plaintext_password, is_sensitive_name
+from preflight.run.inputs.displayed_params import display_params
+from tests.support.site import Site
 
 
 @pytest.mark.parametrize(
@@ -13,6 +15,8 @@ from preflight.events.masking.names import is_plaintext_password, is_sensitive_n
         ("CMS_API_KEY", True, True),
         ("ansible_become_pass", True, True),
         ("wifi_psk", True, True),
+        ("password_hash", True, False),
+        ("Authorization", True, False),
         ("bypass", False, False),
         ("password_file", False, False),
     ],
@@ -91,3 +95,24 @@ def test_pass_has_other_meanings(name, value):
 @pytest.mark.parametrize("text", ["except OSError:\n    pass\n", "# Second pass: sort", "DB_PASS="])
 def test_pass_in_code_or_prose_is_no_credential(text):
     assert not has_credential(text)
+
+
+@pytest.mark.parametrize("prefix", ["$6$salt$", "!$6$rounds=5000$salt$", "$y$j9T$salt$"])
+def test_hash_is_hidden_but_is_no_plain_text(prefix):
+    hashed = prefix + "a" * 43
+    assert not is_plaintext_password("password", hashed)
+    assert is_plaintext_password("password", prefix)
+    shown = display_params({"password_hash": hashed, "users": [{"password_hash": hashed}]}, str)
+    assert prefix not in str(shown)
+
+
+def test_content_that_the_diff_hides_is_not_recorded_as_a_param(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(
+        {"file": {"dest": f"{tmp_path}/a", "content": "for everybody"}},
+        {"file": {"dest": f"{tmp_path}/b", "content": "hunter2", "mode": "0600"}},
+        {"file_line": {"path": f"{tmp_path}/c", "line": "hunter2", "show_diff": False}},
+    )
+    events = site.run("check", "site.yml", "--output", "json")
+    assert '"content":"for everybody"' in events
+    assert "hunter2" not in events

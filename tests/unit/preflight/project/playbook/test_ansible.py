@@ -50,18 +50,38 @@ def test_hints_for_modules_and_keywords_give_valid_tasks(tmp_path):
     site = Site(tmp_path)
     for source in ("player.asc", "player.list"):
         site.write(source, "")
-    site.playbook(
-        *tasks, vars={"films": {"day": 1}, "folders": ["a"], "nas_password": "{{ env.NAS }}"}
-    )
+    loops = {"films": {"day": 1}, "folders": ["a"], "users": [{"files": ["a"]}]}
+    site.playbook(*tasks, vars={**loops, "nas_password": "{{ env.NAS }}"})
     site.run("validate", "site.yml", "--strict")
 
 
 def test_hint_for_with_dict_gives_keys_and_values(tmp_path):
     (loop,) = snippets({"": KEYWORD_HINTS["with_dict"]})
-    task = {"debug": {"msg": "{{ item[0] }} is {{ item[1] }}"}, **yaml.safe_load(loop)}
+    task = {"debug": {"msg": "{{ item.key }} is {{ item.value }}"}, **yaml.safe_load(loop)}
     site = Site(tmp_path)
     site.playbook(task, vars={"films": {"day": 1}})
     assert "day is 1" in site.apply()
+
+
+def test_hint_for_with_subelements_gives_the_pairs(tmp_path):
+    (loop,) = snippets({"": KEYWORD_HINTS["with_subelements"]})
+    task = {"file": {"dest": f"{tmp_path}/{{{{ item.0.name }}}}-{{{{ item.1 }}}}", "content": ""}}
+    users = [{"name": "a", "files": ["x", "y"]}, {"name": "b", "files": ["x", "Y"]}]
+    site = Site(tmp_path)
+    site.playbook(task | yaml.safe_load(loop), vars={"users": users})
+    site.apply()
+    assert {path.name for path in tmp_path.glob("?-?")} == {"a-x", "a-y", "b-x", "b-Y"}
+
+
+@pytest.mark.parametrize(
+    "name", ["ansible_processor", "ansible_processor_cores", "ansible_facts.user_uid"]
+)
+def test_name_that_ansible_has_is_no_typo(tmp_path, name):
+    site = Site(tmp_path)
+    site.playbook({"debug": {"msg": f"{{{{ {name} }}}}"}})
+    output = site.run("validate", "site.yml", code=2)
+    assert "define a custom fact" in output
+    assert "did you mean" not in output
 
 
 @pytest.mark.parametrize("mistake", [{"shell": "date"}, sh("date") | {"no_log": True}])
@@ -89,6 +109,8 @@ def test_hints_for_variables_have_values(tmp_path):
         ("shell: {cmd: a, unless: a | b}", "write each argument as an entry"),
         ("user: {name: a, groups: 'video, Power Users'}", "write [video, Power Users]"),
         ("user: {name: a, password_lock: true}", 'password_hash: "!"'),
+        ("user: {name: a, createhome: yes}", "only if you set 'home'"),
+        ("user: {name: a, create_home: no}", "only a system account"),
         ("user: {name: a, groups: [b], groups_action: replace}", "only_groups: true"),
         ("user: {name: a, user_cannot_change_password: true}", "/passwordchg:no"),
         ("archive: {src: a, dest: b, delete_archive: true}", "later runs compare"),
@@ -220,10 +242,10 @@ def test_32_bit_pi_is_staged_offline(tmp_path, monkeypatch):
 def test_omit_is_reported_before_the_run(tmp_path):
     site = Site(tmp_path)
     site.playbook(sh("true", creates="{{ marker | default(omit) }}"))
-    assert "omit is only defined in Ansible: write `''`" in site.run(
+    assert "omit is only defined in Ansible: write `none`" in site.run(
         "validate", "site.yml", "--strict", code=2
     )
-    site.playbook(sh("true", creates="{{ marker | default('') }}"))
+    site.playbook(sh("true", creates="{{ marker | default(none) }}"))
     site.apply()
 
 

@@ -322,7 +322,7 @@ def test_listed_difference(in_ansible, text, released, ansible, advice, advised)
     ("text", "message"),
     [
         ("{{ lookup('file', 'a') }}", "send a file with 'src'"),
-        ("{{ q('env', 'A') }}", "pass other values with -e"),
+        ("{{ q('env', 'A') }}", "others may have no equivalent"),
         ("{% include 'a.j2' %}", "put the text of that file here"),
         ("{% from 'a.j2' import b %}", "import is not supported in templates: put the macros"),
         ("{{ name | ansible.utils.ipaddr }}", r"split\('/'\)"),
