@@ -41,7 +41,12 @@ SAFEGUARDS = frozenset(
     }
 )
 # The same for ``none``, which is also the value of a variable that was left blank in YAML.
-_NEVER_NONE = frozenset({"action", "create_only", "exclude", "keep", "path", "values"})
+_NEVER_NONE = frozenset(
+    {
+        *("access", "action", "create_only", "exclude", "keep"),
+        *("password", "path", "ports", "run_as", "values"),
+    }
+)
 _TYPES = {
     "string": "a string",
     "integer": "an integer",

@@ -21,7 +21,8 @@ NEEDED = {
 
 def others(module):
     names = BUILTINS[module].params.__struct_encode_fields__
-    return [name for name in names if name not in (*NEEDED[module], "create_only")]
+    safeguards = "access", "create_only", "run_as"
+    return [name for name in names if name not in (*NEEDED[module], *safeguards)]
 
 
 @pytest.mark.parametrize("module", NEEDED)
@@ -61,6 +62,10 @@ def test_groups_of_none_never_remove_the_account_from_a_group():
         ("sync", {"src": "a", "dest": "/a", "exclude": None}),
         ("file", {"dest": "/a", "content": "a", "create_only": None}),
         ("firewall_rule", {"name": "a", "ports": 80, "action": None}),
+        ("firewall_rule", {"name": "a", "ports": None}),
+        ("directory", {"path": "C:/a", "only_access": True, "access": None}),
+        ("service", {"name": "a", "run_as": None}),
+        ("automatic_logon", {"username": "a", "password": None}),
         ("registry", {"path": "HKLM:\\SOFTWARE\\A", "ensure": "absent", "values": None}),
     ],
 )
