@@ -257,6 +257,8 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         line = params.line
         if isinstance(line, str) and (not line.strip() or set(line) & {"\r", "\n", "\0"}):
             hint = ": in YAML, write >- instead of > or |" if line.endswith("\n") else ""
+            if "\n" in line.strip():
+                hint = ": for several lines, write 'block', or list them in for_each"
             raise invalid(f"line must be one non-empty line, got {line!r}{hint}")
         try:
             params.edit.check()

@@ -569,7 +569,7 @@ BUILTIN = Builtin(
         "dpkg_selections": "{packages: [{name: mpv, hold: true}]}",
     },
     param_hints={
-        "name": "write 'packages: [mpv]'",
+        "name pkg package": "write 'packages: [mpv]'",
         "state": "give each entry of 'packages' that value as its 'ensure'",
         "state=present state=installed": "remove it: the packages are installed by default",
         "state=build-dep": "run apt-get build-dep with 'shell'",
@@ -586,7 +586,7 @@ BUILTIN = Builtin(
         "install_recommends": "remove it: recommended packages are always left out; to get them, "
         "see 'preflight help recommended packages'",
         "install_recommends=false": "remove it: recommended packages are always left out",
-        "update_cache update-cache cache_valid_time": "leave it out: the index is updated when "
-        "that is necessary",
+        "update_cache update-cache cache_valid_time": "leave it out, or delete the task if it does "
+        "nothing else: the index is updated when that is necessary",
     },
 )

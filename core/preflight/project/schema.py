@@ -300,7 +300,7 @@ def _typo_hint(value: object, schema: dict[str, object]) -> str:
         return f"; write {value}s"
     if not isinstance(value, str):
         return ""
-    if variable := re.match(UNEXPANDED, value):
+    if variable := re.match(UNEXPANDED, "$HOME" if value.startswith("~/") else value):
         name = variable[1] or variable[2]
         expression = f"env.{name}" if name.isidentifier() else f"env['{name}']"
         is_personal = name.upper() in ("HOME", "USER", "USERPROFILE", "APPDATA", "LOCALAPPDATA")

@@ -16,6 +16,7 @@ from tests.support.command import environment, preflight
         ("file: {dest: 5, content: x}", "dest: must be a string, got a number; put it in quotes"),
         ("file: {dest: [/a], content: x}", "dest: must be a string, got a list"),
         ("file: {dest: ~/a, content: x}", "dest: must be a path without ~"),
+        ("file: {dest: ~/a, content: x}", "write {{ env.HOME }} for the login account"),
         ("file: {dest: '%ProgramData%\\a', content: x}", "write {{ env.ProgramData }}"),
         ("directory: {path: '%ProgramFiles(x86)%'}", "write {{ env['ProgramFiles(x86)'] }}"),
         ("directory: {path: '$env:TEMP\\a'}", "write {{ env.TEMP }}"),

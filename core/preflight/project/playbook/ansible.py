@@ -114,9 +114,10 @@ KEYWORD_HINTS = by_name(
         "any_errors_fatal": "run with --fail-fast",
         "args": "put these params into the module's own map",
         "async poll": (
-            "to restart the machine, use the module 'reboot'; to start the next tasks while this "
-            "one runs, write `background: true`; to limit its time, `timeout: 10m`; a program that "
-            "must outlive the run needs 'service', or on Windows 'scheduled_task'"
+            "to restart the machine, use the module 'reboot' with 'condition: always'; to start "
+            "the next tasks while this one runs, write `background: true`; to limit its time, "
+            "`timeout: 10m`; a program that must outlive the run needs 'service', or on Windows "
+            "'scheduled_task'"
         ),
         "become_flags": f"for a share's own account, write `{SHARE_LOGIN}`; otherwise remove it",
         "become_method": "remove it: 'become' uses sudo, or runas on Windows",

@@ -36,7 +36,8 @@ _KEY_HINTS = KEYWORD_HINTS | {
     "warnings": "it belongs in preflight.yml; a task has 'ignore_warnings'",
     "vars": (
         "tasks have no variables: define them in the playbook's 'vars' or the role's "
-        "vars/main.yml, or give them to an action under 'with'"
+        "vars/main.yml, or give them to an action under 'with'; a variable cannot read item, so "
+        "name the item with 'loop_var' instead"
     ),
 }
 _ACTION_KEY_HINTS = _KEY_HINTS | {

@@ -280,7 +280,7 @@ def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> No
         if name == "item" and names:
             hint = f"loop_var renames it to {names[0]}"
         elif name in _LOOP_NAMES:
-            hint = "it only exists in a task with for_each, and not in the task's name"
+            hint = "it only exists in a task with for_each, and not in the task's name or in vars"
         elif name == "self":  # reserved by Jinja
             hint = "write vars.self for the variable"
         elif dashed := re.search(rf"([\w.]+)\.([\w-]+-{name}\b[\w-]*)", source):

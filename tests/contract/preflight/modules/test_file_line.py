@@ -55,6 +55,7 @@ async def test_creates_missing_file(bench: Workbench) -> None:
         ({"like": "x"}, "line is missing"),
         ({"line": "a\nb"}, "must be one non-empty line"),
         ({"line": "a\n"}, "write >- instead"),
+        ({"line": "a\nb\n"}, "for several lines, write 'block'"),
         ({"line": " "}, "must be one non-empty line"),
         ({"regex": "a", "replace": "b", "ensure": "absent"}, "contradict each other"),
         ({"line": "a", "like": ""}, "like must be one non-empty line"),
