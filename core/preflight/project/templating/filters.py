@@ -473,8 +473,8 @@ TESTS: Mapping[str, object] = {
 
 _NO_LOOKUPS = (
     "for the common lookups, send a file with 'src' or 'content_template' and a folder with "
-    "'sync', read a password with secret('NAME'), join lists with + or flatten, and pass this "
-    "computer's environment with -e NAME=\"$NAME\", since env.NAME is the target's; "
+    "'sync', read a password with secret('NAME'), join lists with + or flatten, and for this "
+    "computer's environment write -e NAME=\"$NAME\", since env.NAME is the target's; "
     "others may have no equivalent"
 )
 _NO_TIME = "leave it out, since the time would be a change in every run"
