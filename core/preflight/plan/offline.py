@@ -115,6 +115,13 @@ class OfflineRenderer:
             lambda: self.scopes.actions_enabled(task) and evaluate_condition(task.when, scope)
         )
 
+    def is_disabled(self, task: TaskSpec) -> bool:
+        """Return whether the variables alone keep every item of a task from running."""
+        items = self.for_each(task)
+        scopes = self.item_scopes(task, items.value if items.is_known else None)
+        outcomes = (self.runs(task, scope) for scope in scopes)
+        return all(runs.is_known and not runs.value for runs in outcomes)
+
     def for_each(self, task: TaskSpec) -> Rendered:
         """Render a task's ``for_each``, which is ``None`` without a loop."""
         return self.value(task.for_each, self.scopes.of(task))

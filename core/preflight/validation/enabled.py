@@ -44,9 +44,10 @@ def role_values_read(
     """
     from preflight.validation.conditions import read_paths  # imports Jinja, which is slow
 
-    is_skipped = _is_disabled(task, plan)
+    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    is_skipped = renderer.is_disabled(task)
     if is_skipped:  # a variable may be the reason
-        if _is_disabled(replace(task, when=None), plan):
+        if renderer.is_disabled(replace(task, when=None)):
             return
         texts = [text for text in texts if text.text == task.when and not text.levels_out]
     actions = [*task.actions, None]
@@ -69,12 +70,3 @@ def role_values_read(
             nested = {each for inner in texts_in(value) for each in required_vars(inner)} - seen
             seen |= nested
             pending += nested
-
-
-def _is_disabled(task: TaskSpec, plan: TargetPlan) -> bool:
-    """Return whether the variables alone keep every item of a task from running."""
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
-    items = renderer.for_each(task)
-    scopes = renderer.item_scopes(task, items.value if items.is_known else None)
-    outcomes = (renderer.runs(task, scope) for scope in scopes)
-    return all(runs.is_known and not runs.value for runs in outcomes)

@@ -12,7 +12,6 @@ from preflight.events import PlannedWave, RolloutPlan
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project, select
-from preflight.project.playbook.model import TaskSpec
 from preflight.project.rollout import (
     REST,
     RolloutOptions,
@@ -105,21 +104,12 @@ def untested_handlers(plans: Sequence[TargetPlan]) -> list[NamedWarning]:
         for task in plan.tasks
         if task.key in plan.skipped_by_tag
         and not plan.skipped_by_tag.issuperset(task.on_change)
-        and _may_run(task, plan)
+        and not OfflineRenderer(plan.vars, plan.host.names()).is_disabled(task)
     }
     warning = Warn.ON_CHANGE_NOT_RUN.saying(
         "the tags leave it out, so the soak may not test the change: apply without them"
     )
     return [task.warning(warning) for task in handlers.values()]
-
-
-def _may_run(task: TaskSpec, plan: TargetPlan) -> bool:
-    """Return false if the variables alone show that the task's conditions are false."""
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
-    items = renderer.for_each(task)
-    scopes = renderer.item_scopes(task, items.value if items.is_known else None)
-    conditions = (renderer.runs(task, scope) for scope in scopes)
-    return any(runs.value or not runs.is_known for runs in conditions)
 
 
 def left_behind(passed: Collection[str]) -> NamedWarning:
