@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 
 _PASSWORD = re.compile(
-    r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|psk|api[_-]?key)$"
+    r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|api[_-]?key)$"
     r"|^ansible_\w+_pass$",
     re.IGNORECASE,
 )
 # Enough to hide a value, but too often no plain password to warn about it.
-_MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|password[_-]hash|authorization)$", re.IGNORECASE)
+_MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|psk|password[_-]hash|authorization)$", re.IGNORECASE)
 PASSWORD_HASH = re.compile(
     r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
 )

@@ -14,7 +14,7 @@ from tests.support.site import Site
         ("password", True, True),
         ("CMS_API_KEY", True, True),
         ("ansible_become_pass", True, True),
-        ("wifi_psk", True, True),
+        ("wifi_psk", True, False),
         ("password_hash", True, False),
         ("Authorization", True, False),
         ("bypass", False, False),
