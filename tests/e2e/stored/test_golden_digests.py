@@ -51,6 +51,9 @@ def observe(folder, output_of, edit_review=lambda path: None):
     return steps + step("apply", "site.yml")
 
 
+NEW_ADVICE = "; check ignores changed_when: if this only reads, write 'read_only: true' instead"
+
+
 def comparable(event, expected):
     """Leave out what is new: fields, advice, a fingerprint's second half, a diff on top of another.
 
@@ -63,7 +66,7 @@ def comparable(event, expected):
             for key, task in found["tasks"].items()
         }
     if "message" in found:
-        found["message"] = found["message"].partition("; check ignores changed_when")[0]
+        found["message"] = found["message"].removesuffix(NEW_ADVICE)
     if "difference" in found:
         found["difference"] = found["difference"].split(".")[:2]
     if (found.get("type"), found.get("task"), found.get("index")) == ("item_finished", "lines", 1):
