@@ -4,16 +4,16 @@ An upload fails before it replaces anything once a source changes. An editor's s
 moment, so the update can start again with the new content. A saved page may name files that are
 new too, so those are added. Nothing else is deleted than the check has found.
 
-An editor also removes its temporary files. A small file that has vanished is left out, and any
-copy on the target stays until the next apply. But a build or an unplugged disk takes away a whole
-folder. The update then fails, as it would delete old files whose successors never arrive.
+An editor also removes its temporary file. So one small file may vanish: it is left out, and any
+copy on the target stays until the next apply. If more are gone, as after ``rm -rf dist``, the
+update fails, because it would delete old files whose successors never arrive.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -22,7 +22,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules.transfers.listed_files import ListedFile, identity_of
 from preflight.modules.transfers.saved_source import come_to_rest, current_identity
-from preflight.modules.transfers.tree import Tree, parent_of
+from preflight.modules.transfers.tree import Tree
 from preflight.system.listing import first_few
 
 _NAMED_FILES = 3
@@ -36,13 +36,11 @@ class FilesSavedError(Exception):
         self.source = source
 
 
-def read_again(
-    source: Tree, sent: Iterable[ListedFile], *, is_build: bool, deletes: bool
-) -> Tree | None:
-    """Return ``source`` with the new content of saved files, and without vanished ones. Blocks.
+def read_again(source: Tree, sent: Iterable[ListedFile], *, is_build: bool) -> Tree | None:
+    """Return ``source`` with the new content of saved files, and without a vanished one. Blocks.
 
     Returns nothing if there are none, or if a saved one is large or keeps changing. Raises if the
-    update, which ``deletes`` files or not, cannot do without a vanished one.
+    update cannot do without what has vanished.
     """
     changed = [file for file in sent if current_identity(file.path) != file.identity]
     if not changed or not come_to_rest([file.path for file in changed if not file.is_log]):
@@ -69,7 +67,7 @@ def read_again(
             source.entries[name], size=len(content), identity=identity_of(status), sha256=sha256
         )
         has_new_content |= sha256 != file.sha256
-    if vanished and (is_build or not _can_do_without(vanished, source, deletes=deletes)):
+    if vanished and (is_build or not _lacks_one_small_file(source)):
         raise ModuleError(
             f"{first_few(sorted(vanished), _NAMED_FILES)} vanished from {source.root} during the "
             "upload, so nothing was replaced or deleted: apply again when the source is complete"
@@ -77,27 +75,14 @@ def read_again(
     return replace(source, entries=entries) if has_new_content or vanished else None
 
 
-def _can_do_without(vanished: Collection[str], source: Tree, *, deletes: bool) -> bool:
-    """Return whether the files are small, and their folders have not vanished with them."""
-    if any(source.entries[name].size >= LARGE_BYTES for name in vanished):
-        return False
-    folders = set(map(parent_of, vanished))
-    return all(_still_has_a_file(folder, source, untouched=deletes) for folder in folders)
-
-
-def _still_has_a_file(folder: str, source: Tree, *, untouched: bool) -> bool:
-    """Hidden files prove nothing, since ``rm -rf dist/*`` leaves them.
-
-    Only an ``untouched`` file rules out that a build has emptied the folder and begun to fill it.
-    """
-    prefix = f"{folder}/" if folder else ""
-    for name, entry in source.entries.items():
-        is_hidden = "/." in f"/{name.removeprefix(prefix)}"
-        if entry.kind == "file" and name.startswith(prefix) and not is_hidden:
-            identity = current_identity(f"{source.root}/{name}")
-            if identity == entry.identity or (identity and not untouched):
-                return True
-    return False
+def _lacks_one_small_file(source: Tree) -> bool:
+    """Look at all files of the listing, including those that the update does not send."""
+    gone = [
+        entry
+        for name, entry in source.entries.items()
+        if entry.kind == "file" and not current_identity(f"{source.root}/{name}")
+    ]
+    return len(gone) <= 1 and all(entry.size < LARGE_BYTES for entry in gone)
 
 
 def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree | None:

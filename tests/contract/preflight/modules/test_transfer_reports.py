@@ -283,9 +283,10 @@ async def test_saved_file_may_stay_open(bench, task, before_upload, monkeypatch)
         "rm -r src/dist/*",
         "rm -r src/dist; mkdir src/dist; echo half > src/dist/index.html",
         "rm src/large.mp4",
+        "rm src/.htaccess src/dist/2.js",
     ],
 )
-async def test_vanished_folder_never_leads_to_deletions(bench, task, before_upload, script):
+async def test_vanished_files_never_lead_to_deletions(bench, task, before_upload, script):
     hidden = {".htaccess": b"", "dist/.git/HEAD": b""}
     new = {"dist/index.html": b"2.js", "dist/2.js": b"2", "large.mp4": os.urandom(4 * MIB)}
     write_tree(bench.folder / "src", hidden | new)
