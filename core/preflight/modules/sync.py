@@ -272,7 +272,8 @@ async def _stage(
         await expect_unwritten(sent())
     except PreflightError as exc:
         may_be_saved = may_reread and exc.reason in (Reason.MODULE_ERROR, Reason.TARGET_ERROR)
-        read = partial(read_again, source, sent(), is_build=params.build)
+        deletes = bool(found.plan.steps.removals or found.plan.steps.obstacles)
+        read = partial(read_again, source, sent(), is_build=params.build, deletes=deletes)
         if may_be_saved and (saved := await run_in_thread(read)):
             now = await _read_source(params, ctx)
             if complete := with_new_files(saved, now, is_build=params.build):

@@ -22,7 +22,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules.transfers.listed_files import ListedFile, identity_of
 from preflight.modules.transfers.saved_source import come_to_rest, current_identity
-from preflight.modules.transfers.tree import Tree
+from preflight.modules.transfers.tree import Tree, parent_of
 from preflight.system.listing import first_few
 
 _NAMED_FILES = 3
@@ -36,11 +36,13 @@ class FilesSavedError(Exception):
         self.source = source
 
 
-def read_again(source: Tree, sent: Iterable[ListedFile], *, is_build: bool) -> Tree | None:
+def read_again(
+    source: Tree, sent: Iterable[ListedFile], *, is_build: bool, deletes: bool
+) -> Tree | None:
     """Return ``source`` with the new content of saved files, and without a vanished one. Blocks.
 
     Returns nothing if there are none, or if a saved one is large or keeps changing. Raises if the
-    update cannot do without what has vanished.
+    update, which ``deletes`` files or not, cannot do without what has vanished.
     """
     changed = [file for file in sent if current_identity(file.path) != file.identity]
     if not changed or not come_to_rest([file.path for file in changed if not file.is_log]):
@@ -67,7 +69,7 @@ def read_again(source: Tree, sent: Iterable[ListedFile], *, is_build: bool) -> T
             source.entries[name], size=len(content), identity=identity_of(status), sha256=sha256
         )
         has_new_content |= sha256 != file.sha256
-    if vanished and (is_build or not _lacks_one_small_file(source)):
+    if vanished and (is_build or not _can_do_without(vanished[0], source, deletes=deletes)):
         raise ModuleError(
             f"{first_few(sorted(vanished), _NAMED_FILES)} vanished from {source.root} during the "
             "upload, so nothing was replaced or deleted: apply again when the source is complete"
@@ -75,14 +77,23 @@ def read_again(source: Tree, sent: Iterable[ListedFile], *, is_build: bool) -> T
     return replace(source, entries=entries) if has_new_content or vanished else None
 
 
-def _lacks_one_small_file(source: Tree) -> bool:
-    """Look at all files of the listing, including those that the update does not send."""
-    gone = [
-        entry
-        for name, entry in source.entries.items()
-        if entry.kind == "file" and not current_identity(f"{source.root}/{name}")
-    ]
-    return len(gone) <= 1 and all(entry.size < LARGE_BYTES for entry in gone)
+def _can_do_without(name: str, source: Tree, *, deletes: bool) -> bool:
+    """Return whether ``name`` is small, and the only file of the listing that has vanished.
+
+    An update that ``deletes`` also needs an untouched file in that folder, or it has been remade.
+    """
+    others = {
+        other: current_identity(f"{source.root}/{other}")
+        for other, entry in source.entries.items()
+        if entry.kind == "file" and other != name
+    }
+    if source.entries[name].size >= LARGE_BYTES or not all(others.values()):
+        return False
+    folder = f"{parent_of(name)}/".lstrip("/")
+    return not deletes or any(
+        other.startswith(folder) and identity == source.entries[other].identity
+        for other, identity in others.items()
+    )
 
 
 def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree | None:
