@@ -11,6 +11,7 @@ import pytest
 from preflight.errors import Reason, TargetError
 from preflight.interfaces.target import UNCONFIRMED, Become
 from preflight.interfaces.transfers import LARGE_BYTES, Meter, Transfers
+from preflight.system.asyncssh_adapter import ping
 from preflight.targets.posix import lease
 from preflight.targets.ssh import files as ssh_files
 from preflight.targets.ssh import shell as ssh_shell
@@ -55,7 +56,9 @@ async def behind_a_tunnel(server, monkeypatch):
 
 async def start_and_hold(request, line, monkeypatch, content=INLINE):
     """Start a request, and return its task once the proxy holds it, or the end of its data."""
-    is_held, write, write_eof = asyncio.Event(), Channel.write, Channel.write_eof
+    if content is STREAMED:
+        return await start_and_hold_end_of_stream(request, line, monkeypatch)
+    is_held, write = asyncio.Event(), Channel.write
 
     def hold_request(channel, data):
         if data.endswith(b"end") if content is FED else b"pf_start" in data:
@@ -63,18 +66,26 @@ async def start_and_hold(request, line, monkeypatch, content=INLINE):
             is_held.set()
         write(channel, data)
 
-    def hold_end(channel):
-        line.freeze()
-        is_held.set()
-        write_eof(channel)
-
     with monkeypatch.context() as patch:
-        if content is STREAMED:
-            patch.setattr(Channel, "write_eof", hold_end)
-        else:
-            patch.setattr(Channel, "write", hold_request)
+        patch.setattr(Channel, "write", hold_request)
         task = asyncio.create_task(request)
         await is_held.wait()
+    return task
+
+
+async def start_and_hold_end_of_stream(request, line, monkeypatch):
+    """Data that waits for SSH's window would never reach a frozen proxy, so let it all pass."""
+    at_end = asyncio.Queue()
+    with monkeypatch.context() as patch:
+        patch.setattr(Channel, "write_eof", lambda channel: at_end.put_nowait(channel))
+        task = asyncio.create_task(request)
+        channel = await at_end.get()
+    await eventually(lambda: not channel._channel.get_write_buffer_size())
+    await ping(channel._channel.get_connection())
+    line.freeze()
+    sent_bytes = line.sent_bytes
+    channel.write_eof()
+    await eventually(lambda: line.sent_bytes > sent_bytes)
     return task
 
 
