@@ -63,8 +63,8 @@ from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 
 _DOUBTFUL = History(is_doubtful=True)
-_EMPTYING = {Warn.FOLDER_EMPTIED, Warn.OTHERS_FILES_DELETED}
-"""A run that ignores both empties a folder for everybody. A project's setting never does."""
+_MIRRORING = {Warn.FOLDER_EMPTIED, Warn.OTHERS_FILES_DELETED}
+"""A run that ignores both deletes everybody's films that it lacks. A setting never does."""
 
 
 class IgnoredFiles:
@@ -153,10 +153,7 @@ class IgnoredFiles:
             for name in surplus
             if (history := note.histories.get(self._key(name), if_unlisted))
         }
-        has_films = any(
-            _is_real_file(name) and self._is_ignored(name) for name in _files(self._source)
-        )
-        if not has_films and ctx.warning_gate.policy.ignored_by_run >= _EMPTYING:
+        if ctx.warning_gate.policy.ignored_by_run >= _MIRRORING:
             self._removable = await self._versions_on_target(histories, ctx)
             return frozenset()
         self._removable = await self._applied_among(histories, ctx)
@@ -168,7 +165,11 @@ class IgnoredFiles:
             elif note.files is None:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
         if kept:
-            ctx.warn(_kept_warning(self._goal, kept, problem, has_films=has_films))
+            is_known = kept.isdisjoint(doubtful)
+            ctx.warn(_kept_warning(self._goal, kept, problem, is_known=is_known))
+        has_films = any(
+            _is_real_file(name) and self._is_ignored(name) for name in _files(self._source)
+        )
         # A source with only placeholders has its own warning, in ``deletion.py``.
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and not has_films and any(map(_is_real_file, _files(self._source))):
@@ -409,16 +410,15 @@ def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
 
 
 def _kept_warning(
-    goal: Goal, kept: Collection[str], git_problem: str, *, has_films: bool
+    goal: Goal, kept: Collection[str], git_problem: str, *, is_known: bool
 ) -> NamedWarning:
-    names = named(kept)
-    cause = "Git ignores"
+    """``is_known`` says that the note has all of the files as applied by some checkout."""
+    cause = "Git ignores such files, and another checkout may have applied them"
     if git_problem:
-        cause = f"Git could not say ({git_problem}) whether it ignores"
-    on_purpose = f"to empty the folder for everybody, {Advice.EMPTY_FOLDER}"
-    if has_films:
-        on_purpose = "to retire one for everybody, apply with it, and then without it"
+        cause = f"Git could not say ({git_problem}) whether it ignores such files"
+    elif is_known:
+        cause = "another checkout has applied them, and Git ignores them"
     return Warn.IGNORED_FILES_KEPT.saying(
-        f"delete leaves {names} in {goal.path}, because {cause} such files and this checkout has "
-        f"no record of applying these versions: copy them into {goal.origin}; {on_purpose}"
+        f"delete leaves {named(kept)} in {goal.path}, because {cause}: copy them into "
+        f"{goal.origin}; to delete them for everybody, {Advice.EMPTY_FOLDER}"
     )

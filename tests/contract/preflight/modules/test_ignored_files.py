@@ -714,8 +714,7 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     both = "folder_emptied,others_files_deleted"
     bob.write("films/b.mp4", "b")
     bob.run("apply", "site.yml")
-    anna.run("apply", "site.yml", "--ignore-warning", both)
-    assert files(player) == {"list", "a.mp4", "b.mp4"}  # her source still has a film
+    anna.run("apply", "site.yml")
     (anna.folder / "films/a.mp4").unlink()
     settings = json.loads((anna.folder / "preflight.yml").read_text())
     settings["warnings"] = dict.fromkeys(both.split(","), "ignore")
@@ -727,6 +726,19 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     assert files(player) == {"list"}
     assert "does not bring back a.mp4, b.mp4" in bob.run("apply", "site.yml", code=1)
     assert files(player) == {"list"}
+
+
+def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
+    anna, bob = strict_team(tmp_path, player, "older_version")
+    bob.write("films/b.mp4", "b")
+    bob.run("apply", "site.yml")
+    for one in ("folder_emptied", "others_files_deleted"):
+        output = " ".join(anna.run("apply", "site.yml", "--ignore-warning", one).split())
+        assert "because another checkout has applied them" in output
+    assert files(player) == {"list", "a.mp4", "b.mp4"}
+    anna.run("apply", "site.yml", "--ignore-warning", "folder_emptied,others_files_deleted")
+    assert files(player) == {"list", "a.mp4"}
+    assert "does not bring back b.mp4" in bob.run("apply", "site.yml", code=1)
 
 
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
