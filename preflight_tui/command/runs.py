@@ -118,6 +118,10 @@ def _user(started: RunStarted) -> str:
     return started.by.rpartition("@")[0]
 
 
+def _has_edits(run: PastRun) -> bool:
+    return any(event.has_edits for event in (run.started, run.finished) if event)
+
+
 def _brief(run: PastRun) -> _Row:
     started, finished = run.started, run.finished
     if started is None:
@@ -131,7 +135,7 @@ def _brief(run: PastRun) -> _Row:
     result = text_of(run_result(finished)) if finished else _unfinished_status(run)
     if finished and finished.tasks.changed and mode != "exec":
         result += "; found changes" if started.mode == "check" else "; made changes"
-    commit = short_commit(started.commit, has_edits=started.has_edits)
+    commit = short_commit(started.commit, has_edits=_has_edits(run))
     return _Row(run.run_id, started.ts, mode, started.playbook, commit, _user(started), result)
 
 
@@ -149,7 +153,7 @@ def _fields(run: PastRun) -> dict[str, object]:
         "exit": finished.exit_code if finished else None,
         "retry_of": started.retry_of if started else "",
         "commit": started.commit if started else "",
-        "has_edits": started.has_edits if started else False,
+        "has_edits": _has_edits(run),
         "user": _user(started) if started else "",
         "halted": finished.is_halted if finished else False,
     }

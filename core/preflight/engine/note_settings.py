@@ -91,6 +91,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         uncertain_tasks=frozenset(task.key for task in changing if task.changed_when is not None),
         own_runs=_recorded_runs(prepared),
         runs_all_tasks=not (request.tags or request.skip_tags or request.retry),
+        project_folder=str(project.folder) if checkout.committed_at else "",
     )
 
 

@@ -26,8 +26,7 @@ class ReadFiles:
         """Return whether the run reads this file, or something in this folder. Blocks."""
         path = _real(path)
         return any(_overlap(path, own) for own in self._own_files) or any(
-            _overlap(path, source) and _is_included(path, source, inputs)
-            for (source, _), inputs in self._sources.items()
+            inputs.reads(path, source) for (source, _), inputs in self._sources.items()
         )
 
     @cached_property
@@ -74,14 +73,6 @@ def _source_names(inputs: TaskInputs) -> set[str]:
     """A plain name counts whatever the task's condition is, since that may need the target."""
     plain = {name for name in _written_names(inputs) if not has_template(name)}
     return plain.union(*inputs.source_names().values())
-
-
-def _is_included(path: Path, source: Path, inputs: TaskInputs) -> bool:
-    """Return false for a file in a source folder that the task excludes."""
-    if source not in path.parents or not path.is_file():
-        return True
-    names = inputs.names_read(source)
-    return names is None or path.relative_to(source).as_posix() in names
 
 
 def _overlap(one: Path, other: Path) -> bool:

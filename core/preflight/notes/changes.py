@@ -13,16 +13,20 @@ import json
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
+from functools import partial
+from pathlib import Path
 from typing import Annotated, Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.events import LastChange, NewerCommit
 from preflight.events.types import timestamp
 from preflight.interfaces.target import Account, Target
 from preflight.notes.storage import write_file
-from preflight.project.checkout import Checkout
+from preflight.project.checkout import Checkout, find_edit
+from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import OwnCommitWarning
 
@@ -70,13 +74,15 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     uncertain_tasks: frozenset[str]  # only their ``changed_when`` tells
     own_runs: frozenset[str] = frozenset()  # the ids of the runs that this checkout has recorded
     runs_all_tasks: bool = True
+    project_folder: str = ""  # empty if Git cannot be asked about it again
 
 
 class ChangeTracker:
     """Compares one target's change notes with this checkout, and writes this run's note.
 
     The note is written once, and if possible before the first change. It is then there even if the
-    run is cancelled, or cuts its own connection.
+    run is cancelled, or cuts its own connection. It is corrected if a task then sends an edit that
+    was saved during the run.
     """
 
     def __init__(
@@ -121,9 +127,28 @@ class ChangeTracker:
         if settings and any(statuses.get(task) == "changed" for task in settings.uncertain_tasks):
             await self._write(target, settings.note)
 
-    async def _write(self, target: Target, note: ChangeNote) -> None:
+    @property
+    def clean_at(self) -> float | None:
+        """The Unix time at which the files that the run reads had no edits, if the note says so."""
+        settings = self._settings
+        if settings is None or not settings.project_folder or settings.note.first_edit:
+            return None
+        return settings.note.at.timestamp()
+
+    async def note_edit(self, target: Target, is_sent: Callable[[Path], bool]) -> None:
+        """Correct the note if Git now finds an edit among the files that a task has sent."""
+        if (settings := self._settings) is None:
+            return
+        note, project = settings.note, Path(settings.project_folder)
+        find = partial(find_edit, project, note.folder, note.playbook, is_sent)
+        if edit := await run_in_thread(find):
+            note = replace(note, has_edits=True, first_edit=edit.path, editor=edit.editor)
+            self._settings = replace(settings, note=note)
+            await self._write(target, note, again=True)
+
+    async def _write(self, target: Target, note: ChangeNote, *, again: bool = False) -> None:
         async with self._writing:
-            if self._has_tried:
+            if self._has_tried and not again:
                 return
             name = f"{file_prefix(target.name)}{_digest([note.project, note.playbook])}.json"
             line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII

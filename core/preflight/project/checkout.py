@@ -1,7 +1,7 @@
 """Ask Git which commit a project is at.
 
-Everything that a run needs is read once, at its start, so that a worker can compare commits without
-the repository. If Git is missing or refuses to answer, the project counts as outside Git.
+What a run needs to compare commits is read once, at its start, so that a worker can do without the
+repository. If Git is missing or refuses to answer, the project counts as outside Git.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import os
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 
@@ -133,6 +134,21 @@ def read_checkout(
         incoming=incoming.difference(times),
         unmerged=frozenset(unmerged),
     )
+
+
+class Edit(NamedTuple):
+    """An uncommitted edit, with the meaning of a checkout's ``first_edit`` and ``editor``."""
+
+    path: str
+    editor: str
+
+
+def find_edit(
+    project: Path, folder: str, playbook: str, is_read: Callable[[Path], bool]
+) -> Edit | None:
+    """Look again for an edit in a project that is at ``folder`` in its repository. Blocks."""
+    edits = (path for path in _edits(project, folder, playbook) or () if is_read(project / path))
+    return next((Edit(path, _editor(project)) for path in edits), None)
 
 
 def _editor(project: Path) -> str:

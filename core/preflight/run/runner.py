@@ -271,5 +271,6 @@ class Runner:
                 elapsed_ms=round(elapsed_s * 1000, 1),
                 is_halted=self._rollout is not None and self._rollout.halt is not None,
                 left_alone=sum(run.was_left_alone for run in self._runs.values()),
+                has_edits=any(run.has_edits for run in self._runs.values()),
             )
         )

@@ -15,7 +15,7 @@ import threading
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -159,6 +159,11 @@ class FolderSnapshot:
                 )
             return self.is_outdated
 
+    @cached_property
+    def saved_at(self) -> float:
+        """The Unix time of the latest change that the snapshot covers."""
+        return max(map(saved_at, self._signatures.values()), default=0)
+
 
 def current_signature(path: str | Path) -> str:
     """Return text that changes when a file is written or replaced, or a folder's entries change."""
@@ -166,6 +171,11 @@ def current_signature(path: str | Path) -> str:
         return _signature(packed.stat(path))
     except (OSError, ValueError):
         return UNREADABLE
+
+
+def saved_at(signature: str) -> float:
+    """Return the Unix time at which a file with this signature was written or put in its place."""
+    return max((int(ns) for ns in signature.split()[2:] if ns.isdigit()), default=0) / 1e9
 
 
 def _signature(status: os.stat_result) -> str:

@@ -144,6 +144,41 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     assert laptop.pages() == ["draft", "draft"]
 
 
+@pytest.mark.parametrize(
+    ("saved", "is_sent", "flags"),
+    [
+        ("web/page", True, []),
+        ("web/new", True, []),
+        ("logo", True, ["--processes", "2"]),
+        ("web/page.bak", False, []),
+        ("web/film.mp4", False, []),
+        ("NOTES", False, []),
+    ],
+)
+def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, is_sent, flags):
+    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    (office.folder / "web").mkdir()
+    for name in ("web/page", "web/page.bak", "logo", "NOTES", ".gitignore"):
+        office.write(name, "*.mp4")
+    dest = f"{office.machines}/{{{{ target.name }}}}"
+    once = f"cd {office.folder}; if mkdir ../once; then echo draft > {saved}; touch ../saved; fi"
+    office.playbook(
+        sh(f"{once}; until [ -e ../saved ]; do sleep 0.01; done"),
+        {"sync": {"src": "web", "dest": f"{dest}-web", "exclude": ["*.bak"]}},
+        {"file": {"src": "logo", "dest": f"{dest}-logo"}},
+        targets=["all"],
+    )
+    office.git("add", "web", "logo", "NOTES", ".gitignore", "site.yml")
+    office.git("commit", "-m", "Add pages")
+    laptop.git("pull")
+    laptop.user = "ben"
+    office.apply(*flags)
+    assert office.json("runs")[0]["has_edits"] == is_sent
+    assert [each["last_change"]["has_edits"] for each in office.json("status")] == [is_sent] * 2
+    output = laptop.run("check", "site.yml", code=int(is_sent))
+    assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
+
+
 def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.user = "ben"

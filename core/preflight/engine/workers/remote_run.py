@@ -182,6 +182,7 @@ class RemoteTargetRun(TargetRun):
                 self._final_event = event
                 self._report.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
                 self._report.was_left_alone = was_left_alone(event)
+                self._report.last_change = event.last_change
                 self._calls.put_nowait(None)
             case _:
                 pass

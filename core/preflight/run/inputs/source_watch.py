@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
 
-from preflight.sources.digests import FolderSnapshot, current_signature
+from preflight.sources.digests import FolderSnapshot, current_signature, saved_at
 from preflight.system.threads import run_in_thread
 
 
@@ -39,6 +39,12 @@ class SourceWatch:
         """Forget the reads so far, because their results were discarded."""
         self._first_seen.clear()
         self._changed.clear()
+
+    def any_saved_after(self, moment: float) -> bool:
+        """Return whether a source, as it was first noted, is newer than this Unix time."""
+        times = [saved_at(signature) for _, signature in self._first_seen.values()]
+        times += [snapshot.saved_at for snapshot in self._folders.values()]
+        return any(each >= moment for each in times)
 
     async def any_changed(self, names: Iterable[str]) -> bool:
         """Return whether one of these sources has changed since it was first noted."""

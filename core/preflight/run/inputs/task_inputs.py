@@ -173,6 +173,15 @@ class TaskInputs:
                 return list(self.module.list_folder(folder, patterns, params))
         return None
 
+    def reads(self, path: Path, source: Path) -> bool:
+        """Return whether the real path of a source makes the task read at ``path``. Blocks."""
+        if source not in path.parents:
+            return source.is_relative_to(path)
+        if not path.is_file():
+            return True
+        names = self.names_read(source)
+        return names is None or path.relative_to(source).as_posix() in names
+
     async def digest(self, name: str, coverage: Coverage = NAMES_AND_CONTENT) -> str:
         """Return the digest of a source, or ``UNREADABLE``."""
         if (name, coverage) not in self._digests:

@@ -10,6 +10,7 @@ from preflight.events import (
     Diagnostic,
     HealthChecked,
     HealthPhase,
+    LastChange,
     NotedHalts,
     PlannedAction,
     PlannedTask,
@@ -50,6 +51,7 @@ class TargetReport:
         self.noted_halts: NotedHalts | None = None
         self.has_unreviewed_change = False
         self.was_left_alone = False
+        self.last_change: LastChange | None = None  # once it has finished
 
     def started(self) -> None:
         plan, context = self._plan, self._context
@@ -228,6 +230,7 @@ class TargetReport:
             warning=warning,
         )
         self.was_left_alone = was_left_alone(event)
+        self.last_change = event.last_change
         self._context.emit(event)
         return status
 

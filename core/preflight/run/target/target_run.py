@@ -80,6 +80,11 @@ class TargetRun:
         """Whether the target ran no task, because it has a newer commit."""
         return self._report.was_left_alone
 
+    @property
+    def has_edits(self) -> bool:
+        """Whether the target has stored this run as one with uncommitted edits."""
+        return bool(self._report.last_change and self._report.last_change.has_edits)
+
     async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the plan and return ok, failed, unreachable, refused or cancelled.
 

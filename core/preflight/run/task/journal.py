@@ -5,11 +5,13 @@ The journal passes this to the state before the change, and to the task's events
 
 from __future__ import annotations
 
+import os
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from itertools import chain
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -71,6 +73,21 @@ class TaskJournal:
         if (basis := self._report.basis) is not None and basis.files:
             names = chain.from_iterable(basis.files.values())
             self._report.sources_changed = await self._inputs.source_watch.any_changed(names)
+
+    async def note_late_edit(self) -> None:
+        """Tell the target if a change has brought it an edit that was saved during the run."""
+        inputs, report, tracker = self._inputs, self._report, self._context.change_tracker
+        if report.basis is None or (clean_at := tracker.clean_at) is None:
+            return
+        if not (report.sources_changed or inputs.source_watch.any_saved_after(clean_at)):
+            return
+        sources = [inputs.resolve(name) for names in report.basis.files.values() for name in names]
+
+        def is_sent(path: Path) -> bool:
+            real, *real_sources = (Path(os.path.realpath(each)) for each in (path, *sources))
+            return any(inputs.reads(real, source) for source in real_sources)
+
+        await tracker.note_edit(self._context.target, is_sent)
 
     async def begin_check(self) -> None:
         """Tell the state which unfinished work the results of the items may settle or add."""
