@@ -46,6 +46,7 @@ from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun, resolve_task
+from preflight.warnings import Warn
 
 Resolve = Callable[[TaskSpec], TaskInputs]
 
@@ -89,7 +90,10 @@ async def _newer_change(plan: TargetPlan, context: TargetContext) -> str:
 
 
 async def _replaces_a_file(spec: TaskSpec, plan: TargetPlan, context: TargetContext) -> bool:
-    """Other changes, such as a restart or clearing a cache, may recur in every run."""
+    """Other changes, such as a restart or clearing a cache, may recur in every run.
+
+    A deletion counts too if the run may delete the files of other checkouts.
+    """
     changes: list[Change] = []
 
     async def collect(_inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
@@ -98,6 +102,8 @@ async def _replaces_a_file(spec: TaskSpec, plan: TargetPlan, context: TargetCont
 
     if any(touch.is_change and touch.path for touch in _touches(resolve_task(context, spec))):
         await _silent_check(spec, plan, replace(context, on_checked=collect)).run()
+    if Warn.OTHERS_FILES_DELETED in context.warning_gate.policy.ignored_by_run:
+        return any(change.before is not None for change in changes)
     return any(None not in (change.before, change.after) for change in changes)
 
 

@@ -741,6 +741,22 @@ def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
     assert "does not bring back b.mp4" in bob.run("apply", "site.yml", code=1)
 
 
+def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
+    anna, bob = strict_team(tmp_path, player, "older_version")
+    for site in (anna, bob):
+        site.playbook(
+            {"name": "Online", "shell": {"script": f"test -e {tmp_path}/online"}},
+            {"name": "Films", "sync": {"src": "films", "dest": str(player), "delete": True}},
+            {"name": "Restart", "shell": {"script": "true"}, "on_change": ["Films"]},
+        )
+    anna.apply("--ignore-warning", "folder_emptied,others_files_deleted", code=1)
+    (tmp_path / "online").touch()
+    bob.write("films/b.mp4", "b")
+    bob.apply()
+    assert "a retry would undo" in anna.run("retry", code=3)
+    assert files(player) == {"list", "a.mp4", "b.mp4"}
+
+
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
     apply_bundle(anna)
