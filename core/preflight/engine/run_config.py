@@ -234,6 +234,7 @@ def builtin_inputs(name: str) -> ModuleInputs:
         builtin.templates,
         is_command=builtin.is_command,
         only_waits=builtin.only_waits,
+        stages=builtin.stages,
         check_sources=builtin.check_sources,
         effects=builtin.effects,
         intent=builtin.intent,

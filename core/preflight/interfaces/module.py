@@ -163,6 +163,10 @@ class ReviewGate(Protocol):
         ...
 
 
+async def _do_nothing() -> None:
+    pass
+
+
 class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     """A module's access to the target and the run during one task.
 
@@ -193,6 +197,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     item_output: Callable[[int], Output] | None = None
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state
+    before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id

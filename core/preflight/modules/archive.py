@@ -625,6 +625,7 @@ BUILTIN = Builtin(
     ArchiveParams,
     ByRuntime(ArchiveModule(), "archive"),
     Requirements(runtimes=EVERYWHERE),
+    stages=True,
     sources=("src",),
     category="files",
     effects=_effects,

@@ -326,6 +326,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
 
     async def apply_loaded(self, params: DesiredFile, ctx: TaskContext) -> ApplyResult:
         """Make the change, and note the upload of a source that Git ignores."""
+        if not (params.content and params.content.is_staged):
+            await ctx.before_change()
         if not (source := await params.ignored_source(ctx)):
             return await super().apply_loaded(params, ctx)
         from preflight.modules.folders.single_files import Copy, SingleFiles
@@ -737,6 +739,7 @@ BUILTIN = Builtin(
     FileParams,
     ByRuntime(PosixFile(), "file"),
     Requirements(runtimes=EVERYWHERE, batchable=True),
+    stages=True,
     validate=bind_file,
     sources=("src", "content_template"),
     templates=("content_template",),

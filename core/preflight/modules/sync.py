@@ -420,6 +420,7 @@ BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
     Requirements(runtimes=EVERYWHERE),
+    stages=True,
     validate=bind_sync,
     sources=("src",),
     list_folder=list_source,

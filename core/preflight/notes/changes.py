@@ -81,8 +81,8 @@ class ChangeTracker:
     """Compares one target's change notes with this checkout, and writes this run's note.
 
     The note is written once, and if possible before the first change. It is then there even if the
-    run is cancelled, or cuts its own connection. It is corrected if a task then sends an edit that
-    was saved during the run.
+    run is cancelled, or cuts its own connection. An upload to a staging folder is no change yet.
+    The note is corrected if a task sends an edit that was saved during the run.
     """
 
     def __init__(

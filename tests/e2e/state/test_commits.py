@@ -15,6 +15,7 @@ from preflight.targets.local.target import LocalTarget
 from tests.support.command import environment, preflight
 from tests.support.reviews import ReviewedSite
 from tests.support.site import Site, sh
+from tests.support.waiting import wait_until
 from tests.support.webhook import webhook
 
 pytestmark = pytest.mark.slow
@@ -152,6 +153,7 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
         ("logo", True, ["--processes", "2"]),
         ("web/page.bak", False, []),
         ("web/film.mp4", False, []),
+        ("web/.page.swp", False, []),
         ("NOTES", False, []),
     ],
 )
@@ -177,6 +179,28 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     assert [each["last_change"]["has_edits"] for each in office.json("status")] == [is_sent] * 2
     output = laptop.run("check", "site.yml", code=int(is_sent))
     assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
+
+
+@pytest.mark.parametrize(("module", "source"), [("sync", "films"), ("file", "films/new")])
+def test_an_unfinished_upload_stops_no_colleague(team, module, source):
+    office, laptop, newer = team(warnings={"newer_commit": "error"})
+    laptop.git("pull")
+    laptop.user = "ben"
+    office.write("films/new", "").write_bytes(os.urandom(5_000_000))
+    task = {module: {"src": source, "dest": f"{office.machines}/films"}}
+    office.playbook(task, targets=["a"])
+    export = ["sh", "-c", "exec >>films/new; while echo frame; do sleep 0.02; done"]
+    with subprocess.Popen(export, cwd=office.folder) as writer:
+        try:
+            wait_until(lambda: (office.folder / "films/new").stat().st_size > 5_000_000)
+            assert "changed while it was sent" in office.apply(code=1)
+        finally:
+            writer.kill()
+    assert "warning" not in laptop.run("check", "site.yml")
+    change = laptop.json("status")[0]["last_change"]
+    assert (change["commit"], change["has_edits"]) == (newer, False)
+    office.apply()
+    assert "with uncommitted edits" in laptop.run("check", "site.yml", code=1)
 
 
 def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):

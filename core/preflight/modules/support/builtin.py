@@ -81,6 +81,8 @@ class Builtin(NamedTuple):
     """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
     only_waits: bool = False
     """Whether its apply only waits, up to the param ``timeout``, so it can be a health check."""
+    stages: bool = False
+    """Whether its apply may begin with an upload, and so awaits ``ctx.before_change`` itself."""
     expressions: tuple[str, ...] = ()
     """The params written like ``when``. The module gets a map from each expression to its value."""
     libraries: tuple[str, ...] = ()

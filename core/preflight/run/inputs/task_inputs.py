@@ -73,6 +73,7 @@ class ModuleInputs(NamedTuple):
     list_paths: ListPaths | None = None
     list_folder: ListFolder | None = None
     exclude_param: str = ""
+    stages: bool = False
 
 
 class TaskInputs:

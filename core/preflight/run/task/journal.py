@@ -120,11 +120,17 @@ class TaskJournal:
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
         await context.note.before_change(self._inputs.spec.key)
-        await context.change_tracker.before_change(context.target, self._inputs.spec.key)
+        if not self._inputs.module.stages:  # an unfinished upload changes nothing
+            await self.note_on_target()
         claims = None
         if context.bases is not None and report.basis is not None:
             claims = context.bases.claims(self._inputs, report.basis)
         report.started("apply", claims)
+
+    async def note_on_target(self) -> None:
+        """Tell the target that this run changes it, unless it knows."""
+        context = self._context
+        await context.change_tracker.before_change(context.target, self._inputs.spec.key)
 
     def item_applied(self, result: ItemResult) -> None:
         failure = result.failure

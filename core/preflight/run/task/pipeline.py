@@ -82,6 +82,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         await self._write_notes()
         await self.journal.compare_sources()
         if self.changed:
+            await self.journal.note_on_target()  # a large file may have needed no upload
             await self.journal.note_late_edit()
         self._fail_for_warnings()
         return self.reporter.finish()

@@ -327,6 +327,7 @@ class TaskRun:
             run_has_secrets=context.has_secrets,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
+            before_change=self._journal.note_on_target,
             on_changed=self.report.note_change,
             on_sent=self.report.note_sent,
             on_lost_command=self.report.lost_commands.add,
