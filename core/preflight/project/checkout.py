@@ -189,7 +189,7 @@ def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
     """Return the paths of the uncommitted edits, or ``None`` if Git does not answer in time.
 
     Untracked files count only as the playbook, as variables, or in a tracked subfolder. So a saved
-    review or a fetched folder is no edit. Nor is a hidden one, such as an editor's swap file.
+    review or a fetched folder is no edit.
     """
     flags = ("--porcelain", "-z", "--untracked-files=normal", "--no-renames")
     status = _git(project, "status", *flags, "--", ".")
@@ -199,9 +199,7 @@ def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
     for entry in filter(None, status.split("\0")):
         is_tracked, path = not entry.startswith("?? "), entry[3:].removeprefix(folder)
         top, *below = path.rstrip("/").split("/")
-        is_hidden = (below[-1] if below else top).startswith(".")
-        is_new_input = (below or top in FOLDERS) and not is_hidden
-        if is_tracked or is_new_input or playbook.startswith(path):
+        if is_tracked or below or top in FOLDERS or playbook.startswith(path):
             edits.append(path)
     return edits
 

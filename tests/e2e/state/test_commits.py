@@ -153,6 +153,7 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
         ("logo", True, ["--processes", "2"]),
         ("web/page.bak", False, []),
         ("web/film.mp4", False, []),
+        ("web/.htaccess", True, []),
         ("web/.page.swp", False, []),
         ("NOTES", False, []),
     ],
@@ -166,7 +167,7 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     once = f"cd {office.folder}; if mkdir ../once; then echo draft > {saved}; touch ../saved; fi"
     office.playbook(
         sh(f"{once}; until [ -e ../saved ]; do sleep 0.01; done"),
-        {"sync": {"src": "web", "dest": f"{dest}-web", "exclude": ["*.bak"]}},
+        {"sync": {"src": "web", "dest": f"{dest}-web", "exclude": ["*.bak", "*.swp"]}},
         {"file": {"src": "logo", "dest": f"{dest}-logo"}},
         targets=["all"],
     )
