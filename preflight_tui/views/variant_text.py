@@ -157,6 +157,9 @@ def _fact(
     if fact.kind == "note":
         others = (one_line(text) for text in nearby if text != fact.text)
         return [(prefix, "muted"), (_cut(one_line(fact.text), others, lacks, chars), "")]
+    if fact.is_digest:  # with a sign, a size would look like a negative number
+        text = f"{'old' if fact.is_old_line else 'new'} content: {fact.text[1:]}"
+        return [(prefix, "muted"), (_cut(text, (), (), chars), _EDIT_STYLES[fact.text[0]])]
     sign, others = fact.text[0], (visible_edit(text)[1:] for text in nearby if text != fact.text)
     text = _cut(visible_edit(fact.text)[1:], others, lacks, chars - 1)
     return [(prefix, "muted"), (sign + text, _EDIT_STYLES[sign])]

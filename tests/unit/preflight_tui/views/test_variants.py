@@ -310,6 +310,18 @@ def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
 
 
 @pytest.mark.parametrize("form", FORMS)
+def test_size_of_a_film_has_no_sign(form):
+    def film(old_size):
+        return [Change(path="/a.mp4", before=f"{old_size} bytes", after="30 bytes, sha256 ab")]
+
+    changes = {name: film(12) for name in FLEET[:5]} | {"gems": film(20)}
+    assert departures(form(checked(changes))) == [
+        "with old content: 20 bytes",
+        "without old content: 12 bytes",
+    ]
+
+
+@pytest.mark.parametrize("form", FORMS)
 def test_hidden_content_in_another_folder_is_not_both_there_and_missing(form):
     def secret(user):
         return [Change(path=f"/home/{user}/ini", after="(new content hidden)")]
