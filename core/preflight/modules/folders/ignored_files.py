@@ -414,11 +414,12 @@ def _kept_warning(
 ) -> NamedWarning:
     """``is_known`` says that the note has all of the files as applied by some checkout."""
     cause = "Git ignores such files, and another checkout may have applied them"
+    advice = f"copy them into {goal.origin}"
     if git_problem:
         cause = f"Git could not say ({git_problem}) whether it ignores such files"
     elif is_known:
-        cause = "another checkout has applied them, and Git ignores them"
+        cause, advice = "another checkout has applied them", "that is normal in a clone"
     return Warn.IGNORED_FILES_KEPT.saying(
-        f"delete leaves {named(kept)} in {goal.path}, because {cause}: copy them into "
-        f"{goal.origin}; to delete them for everybody, {Advice.EMPTY_FOLDER}"
+        f"delete leaves {named(kept)} in {goal.path}, because {cause}: {advice}; "
+        f"to delete them for everybody, {Advice.EMPTY_FOLDER}"
     )
