@@ -550,6 +550,9 @@ class TextView:
                 self._write(paint(line, colour=self._colour))
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
+        # These fail a run although no target or task has failed.
+        loose_errors = len(self._results.loose_errors.lines())
+        errors = f"{pluralize(loose_errors, 'error')}; " if loose_errors else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
         tasks = _format_counts(decided, dry_run=self._dry_run)
         if self._waiting_tasks:
@@ -564,7 +567,7 @@ class TextView:
             event,
             (event.status.upper(), status),
             f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(targets)}; "
-            f"{counts}{warnings}exit {event.exit_code}",
+            f"{counts}{errors}{warnings}exit {event.exit_code}",
         )
 
     def _write_event(self, event: Event, *pieces: Piece) -> None:
