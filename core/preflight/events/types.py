@@ -167,7 +167,8 @@ class TransferProgress(Event, frozen=True, kw_only=True, tag="transfer_progress"
     """The progress of a transfer to ``path``, emitted every second while it lasts.
 
     ``done_bytes`` and ``total_bytes`` leave out what the target already had. ``remaining_s`` is
-    absent while no data flows. ``preparing`` means that files are being read, copied or built.
+    absent while no data flows. ``preparing`` means that files are being read, copied or built,
+    or, once all is sent, verified.
     """
 
     path: str
@@ -181,7 +182,7 @@ class TransferProgress(Event, frozen=True, kw_only=True, tag="transfer_progress"
         """Return the amount, the rate and the time left, as text."""
         amount = f"{format_bytes(self.done_bytes)} of {format_bytes(self.total_bytes)}"
         if self.done_bytes == self.total_bytes:
-            return f"{amount} sent"
+            return f"{amount} sent" + (", verifying" if self.preparing else "")
         if self.remaining_s is None:
             return f"{amount}, {'preparing files' if self.preparing else 'stalled'}"
         minutes, seconds = divmod(self.remaining_s, 60)

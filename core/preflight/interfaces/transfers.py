@@ -190,19 +190,24 @@ class Meter:
     def running(self, report: Callable[[float], None]) -> Generator[None]:
         """Make this the current meter, and pass the recent rate to ``report`` every second.
 
-        A transfer that was reported at all is reported once more when it succeeds.
+        Once all is sent, only the start of the verification is news. A transfer that was reported
+        at all is reported once more when it succeeds.
         """
         loop = asyncio.get_running_loop()
         samples = deque([(loop.time(), 0)], maxlen=_RATE_SAMPLES)
-        reported_bytes = -1
+        reported_bytes, was_preparing = -1, False
+
+        def rate() -> float:
+            since, sent_before = samples[0]
+            return (self._sent_bytes - sent_before) / (loop.time() - since)
 
         def sample() -> None:
-            nonlocal reported_bytes
-            since, sent_before = samples[0]
+            nonlocal reported_bytes, was_preparing
+            is_news = reported_bytes < self.total_bytes or self.is_preparing != was_preparing
+            if self.total_bytes and is_news:
+                reported_bytes, was_preparing = self.done_bytes, self.is_preparing
+                report(rate())
             samples.append((loop.time(), self._sent_bytes))
-            if self.total_bytes and reported_bytes < self.total_bytes:
-                reported_bytes = self.done_bytes
-                report((self._sent_bytes - sent_before) / (loop.time() - since))
             reported_bytes = min(reported_bytes, self.done_bytes)
 
         self._timer = loop.call_later(_REPORT_S, self._tick, sample)
@@ -212,9 +217,9 @@ class Meter:
         finally:
             _current.reset(token)
             self._timer.cancel()
-        if reported_bytes >= 0:
-            self.done_bytes = self.total_bytes
-            sample()
+        if reported_bytes >= 0 and self.total_bytes:
+            self.done_bytes, self.is_preparing = self.total_bytes, False
+            report(rate())
 
     def _tick(self, sample: Callable[[], None]) -> None:
         self._timer = asyncio.get_running_loop().call_later(_REPORT_S, self._tick, sample)

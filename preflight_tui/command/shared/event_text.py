@@ -125,6 +125,7 @@ class TextView:
         self._failures: list[tuple[str, ...]] = []  # a status, then the pieces of a line
         self._failed_items: dict[tuple[str, str], int] = {}  # by target and task
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
+        self._verifying: set[tuple[str, str]] = set()  # their last report would add nothing
         self._unreachable: set[str] = set()
         self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
         self._explained: set[str] = set()  # targets with a line of their own among the failures
@@ -333,9 +334,14 @@ class TextView:
             self._write(f"    {line}")
 
     def _transfer_progress(self, event: TransferProgress) -> None:
-        """Show the first report of a transfer, every tenth after it, and the last."""
-        key = event.target, event.path
-        if self._transfer_reports[key] % 10 == 0 or event.done_bytes == event.total_bytes:
+        """Show the first report of a transfer, every tenth after it, and that all is sent."""
+        key, is_sent = (event.target, event.path), event.done_bytes == event.total_bytes
+        if is_sent and key in self._verifying:
+            self._verifying.remove(key)
+            return
+        if is_sent and event.preparing:
+            self._verifying.add(key)
+        if self._transfer_reports[key] % 10 == 0 or is_sent:
             self._write_event(event, f"{'copy':<6} ", event.path, f": {event.describe()}")
         self._transfer_reports[key] += 1
 

@@ -67,6 +67,26 @@ async def test_resumed_transfer_counts_what_crossed_the_line(bench, task, events
     assert bench.ctx.scope.is_confirmed
 
 
+async def test_slow_verification_is_reported_once(bench, task, monkeypatch):
+    progress, is_told, read_back = [], asyncio.Event(), PosixFolders.read_back
+
+    def emit(event):
+        if isinstance(event, TransferProgress):
+            progress.append(event.describe())
+            if "verifying" in progress[-1]:
+                is_told.set()
+
+    async def slow_read_back(*args):
+        await asyncio.wait_for(is_told.wait(), 10)
+        return await read_back(*args)
+
+    monkeypatch.setattr(PosixFolders, "read_back", slow_read_back)
+    bench.change_context(emit=emit)
+    await bench.apply("sync", **task)
+    assert progress[-2:] == ["2.1 MB of 2.1 MB sent, verifying", "2.1 MB of 2.1 MB sent"]
+    assert sum("verifying" in text for text in progress) == 1
+
+
 async def test_transfer_that_gives_up_resumes_after_a_rename(
     bench, task, events, cut_once, monkeypatch
 ):

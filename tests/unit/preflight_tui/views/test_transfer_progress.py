@@ -28,6 +28,18 @@ def test_shows_bytes_rate_and_time_left(remaining_s, text):
     assert [line.partition("/f: ")[2] for line in lines] == [f"1.5 MB of 1.0 GB, {text}"] * 2
 
 
+def test_log_ends_a_transfer_with_its_verification():
+    sizes = {"done_bytes": 2000, "total_bytes": 2000, "bytes_per_s": 0}
+    lines = []
+    view = TextView(lines.append)
+    for preparing in True, False, False:  # the last is another transfer to the same path
+        view(TransferProgress(target="web", task="t01", path="/f", preparing=preparing, **sizes))
+    assert [line.partition("kB of ")[2] for line in lines] == [
+        "2.0 kB sent, verifying",
+        "2.0 kB sent",
+    ]
+
+
 @pytest.mark.parametrize(
     ("total", "unit", "text"),
     [(2000, "bytes", "3 B of 2.0 kB"), (7, "films", "3 of 7 films"), (0, "", "3")],
