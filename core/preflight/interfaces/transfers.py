@@ -30,6 +30,7 @@ CONNECTION_LOST = (Reason.TARGET_UNREACHABLE, Reason.UNKNOWN_OUTCOME)
 _REPORT_S = 1.0
 _RATE_SAMPLES = 10
 _BURST_S = 0.1
+_TURN_BYTES = 8 * 1024  # of a limited bandwidth; no sender has smaller blocks for long
 
 
 class Part(NamedTuple):
@@ -127,11 +128,17 @@ class Transfers:
         return min(size, max(RESUME_BLOCK_BYTES, int(self._bytes_per_s * _BURST_S)))
 
     async def throttle(self, size: int) -> None:
-        """Wait until ``size`` more bytes fit within the limit. Callers are served in order."""
-        if self._bytes_per_s and size:
-            now = time.monotonic()
-            self._busy_until = max(self._busy_until, now - _BURST_S) + size / self._bytes_per_s
-            await asyncio.sleep(self._busy_until - now)
+        """Wait until ``size`` more bytes fit within the limit.
+
+        Callers take turns of the same size, so one with large blocks gets no larger share.
+        """
+        if not self._bytes_per_s:
+            return
+        for start in range(0, size, _TURN_BYTES):
+            now, turn_s = time.monotonic(), min(_TURN_BYTES, size - start) / self._bytes_per_s
+            self._busy_until = max(self._busy_until, now - _BURST_S) + turn_s
+            if self._busy_until > now:
+                await asyncio.sleep(self._busy_until - now)
 
 
 class Meter:
