@@ -13,8 +13,10 @@ import pytest
 
 from preflight.targets.local.target import LocalTarget
 from tests.support.command import environment, preflight
+from tests.support.folders import write_tree
 from tests.support.reviews import ReviewedSite
 from tests.support.site import Site, sh
+from tests.support.stub_programs import first_on_path, write_program
 from tests.support.waiting import wait_until
 from tests.support.webhook import webhook
 
@@ -180,6 +182,27 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     assert [each["last_change"]["has_edits"] for each in office.json("status")] == [is_sent] * 2
     output = laptop.run("check", "site.yml", code=int(is_sent))
     assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
+
+
+@pytest.mark.parametrize("is_sent", [False, True])
+def test_an_edit_during_an_upload_counts_only_if_it_is_sent(team, tmp_path, monkeypatch, is_sent):
+    office, _, _ = team()
+    dest = office.machines / "web"
+    office.playbook({"sync": {"src": "web", "dest": str(dest)}}, targets=["a"])
+    for folder in office.folder / "web", dest:
+        write_tree(folder, {"page": b"final", "news": b"old"})
+    office.write("web/news", "today's")
+    office.git("add", "web", "site.yml")
+    office.git("commit", "-m", "Add pages")
+    saved = office.folder / "web" / ("news" if is_sent else "page")
+    # The target creates the staging folder after the check has read the source.
+    save = f'case "$*" in *partial*) grep -q draft {saved} || echo draft >{saved} ;; esac'
+    write_program(tmp_path / "bin" / "mkdir", f'{save}; exec {shutil.which("mkdir")} "$@"')
+    first_on_path(tmp_path / "bin", monkeypatch)
+    office.apply()
+    assert saved.read_text() == "draft\n"
+    assert ((dest / saved.name).read_text() == "draft\n") == is_sent
+    assert office.json("runs")[0]["has_edits"] == is_sent
 
 
 @pytest.mark.parametrize(("module", "source"), [("sync", "films"), ("file", "films/new")])

@@ -23,10 +23,11 @@ class SourceWatch:
         self._first_seen: dict[str, tuple[Path, str]] = {}
         self._folders: dict[str, FolderSnapshot] = {}
         self._changed: set[str] = set()
+        self._last_read_at = 0.0  # in Unix time
 
     def note(self, name: str, path: Path) -> None:
         """Note a source that is about to be read."""
-        signature = current_signature(path)
+        signature, self._last_read_at = current_signature(path), time.time()
         _, first_signature = self._first_seen.setdefault(name, (path, signature))
         if signature != first_signature:
             self._changed.add(name)
@@ -45,6 +46,10 @@ class SourceWatch:
         times = [saved_at(signature) for _, signature in self._first_seen.values()]
         times += [snapshot.saved_at for snapshot in self._folders.values()]
         return any(each >= moment for each in times)
+
+    def was_saved_before_last_read(self, path: Path) -> bool:
+        """Return whether the task can have seen the present content of a file in its sources."""
+        return saved_at(current_signature(path)) <= self._last_read_at
 
     async def any_changed(self, names: Iterable[str]) -> bool:
         """Return whether one of these sources has changed since it was first noted."""

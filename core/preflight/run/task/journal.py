@@ -79,11 +79,14 @@ class TaskJournal:
         inputs, report, tracker = self._inputs, self._report, self._context.change_tracker
         if report.basis is None or (clean_at := tracker.clean_at) is None:
             return
-        if not (report.sources_changed or inputs.source_watch.any_saved_after(clean_at)):
+        began_with_edits = inputs.source_watch.any_saved_after(clean_at)
+        if not (began_with_edits or report.sources_changed):
             return
         sources = [inputs.resolve(name) for names in report.basis.files.values() for name in names]
 
         def is_sent(path: Path) -> bool:
+            if not (began_with_edits or inputs.source_watch.was_saved_before_last_read(path)):
+                return False
             real, *real_sources = (Path(os.path.realpath(each)) for each in (path, *sources))
             return any(inputs.reads(real, source) for source in real_sources)
 
