@@ -40,6 +40,19 @@ async def test_older_version_is_held_back_by_the_note_of_a_sync(bench, machine, 
     assert "your version is older" in check.message
 
 
+async def test_clone_sets_aside_a_film_that_was_copied_by_hand(bench, machine, tmp_path):
+    for name, films in ("anna", {"films/Intro.mp4": b"anna"}), ("job", {}):
+        files = {".gitignore": b"*.mp4", "films/list": b""} | films
+        subprocess.run(["git", "init", "-q", write_tree(tmp_path / name, files)], check=True)
+        bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / name)))
+        await bench.apply("sync", src=f"{name}/films", dest=r"C:\Show", delete=True)
+        if films:
+            machine.write(r"C:\Show\de\Speech.mp4", b"the only copy")
+    assert {path.name for path in machine.path(r"C:\Show").iterdir()} == {"Intro.mp4", "list"}
+    (saved,) = machine.path(r"C:\Show.saved").glob("*/de/Speech.mp4")
+    assert saved.read_bytes() == b"the only copy"
+
+
 async def test_large_file_is_compared_by_hash(bench, machine):
     machine.write(r"C:\big", b"x" * 100_000)
     (change,) = (await bench.check("file", dest=r"C:\big", content="a")).changes

@@ -191,7 +191,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         if params.src and not params.build:
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
-            goal = goal._replace(kept=await ignored.find_kept(ctx))
+            kept = await ignored.find_kept(ctx)
+            goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
             if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
                 goal = goal._replace(has_excluded_placeholder=True)
         is_apply = ctx.is_first_check or not ctx.dry_run

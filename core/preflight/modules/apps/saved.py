@@ -30,6 +30,7 @@ class Saving(NamedTuple):
     root: str
     folder: str
     outdated: list[str]
+    is_possible: bool  # the account can write there, and the disk has room for a copy
 
 
 async def plan_saving(goal: Goal, dest: Tree, names: Sequence[str], ctx: TaskContext) -> Saving:
@@ -55,7 +56,9 @@ async def plan_saving(goal: Goal, dest: Tree, names: Sequence[str], ctx: TaskCon
     outdated = {old for name in names for old in copies[f"{inner}/{name}"][1 : 1 - _LATEST_COPIES]}
     number = int(matches[-1][1]) + 1 if matches else 1
     folder = f"{root}/{number:03}_{time.strftime('%Y-%m-%d')}{inner}"
-    return Saving(root, folder, _with_emptied_folders(outdated, saved))
+    size = sum(dest.entries[name].size for name in names)
+    has_room = saved.free_bytes is None or size <= saved.free_bytes
+    return Saving(root, folder, _with_emptied_folders(outdated, saved), saved.writable and has_room)
 
 
 def _with_emptied_folders(files: set[str], tree: Tree) -> list[str]:

@@ -5,7 +5,8 @@ checkout has replaced or removed, ``undoing.py`` decides. Two records supply the
 apply adds to them, even one that changes nothing:
 
 - The target's note has the history of each ignored file. A log that the player wrote is not in it,
-  and is deleted. Where there is no note yet, any ignored file may be a film.
+  and is deleted. Nor is a film that was copied there by hand, so a checkout that lacks films moves
+  such files to ``FOLDER.saved``. Where there is no note yet, any ignored file may be a film.
 - The checkout's memory has the version of each ignored file that its source and the folder shared
   at an apply. So a colleague who has the same films can remove one without having uploaded it.
   It also has the time at which each version was first applied to any target. The note keeps that
@@ -28,6 +29,7 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
+from preflight.modules.apps.saved import Saving, plan_saving
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
 from preflight.modules.folders.undoing import (
@@ -84,6 +86,8 @@ class IgnoredFiles:
         self._note: Stored | None = None  # until it is read
         self._removable: dict[str, str] = {}  # the versions that delete may remove, by name
         self._superseded: set[str] = set()  # by another checkout, so our memory of them is void
+        self.set_aside = frozenset[str]()
+        """The files to save before they are deleted. :meth:`find_kept` fills it in."""
 
     async def recall(self, ctx: TaskContext) -> None:
         """Load what this checkout has applied, and ask Git about its files."""
@@ -167,14 +171,28 @@ class IgnoredFiles:
         if kept:
             is_known = kept.isdisjoint(doubtful)
             ctx.warn(_kept_warning(self._goal, kept, problem, is_known=is_known))
-        has_films = any(
-            _is_real_file(name) and self._is_ignored(name) for name in _files(self._source)
-        )
-        # A source with only placeholders has its own warning, in ``deletion.py``.
+            kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
         lost = [name for name in self._removable if not histories[name].is_single]
-        if lost and not has_films and any(map(_is_real_file, _files(self._source))):
+        remaining = list(filter(_is_real_file, _files(self._source)))
+        # A source with only placeholders has its own warning, in ``deletion.py``.
+        if 0 < len(remaining) < len(lost) and not any(map(self._is_ignored, remaining)):
             ctx.warn(_last_files_warning(self._goal, lost))
         return frozenset(kept)
+
+    async def _protect_unknown(self, names: set[str], ctx: TaskContext) -> frozenset[str]:
+        """Set aside the ignored files that nobody has applied, or else return them to be kept."""
+        goal = self._goal
+        if goal.app or not names:  # the swap for an app saves all such files
+            return frozenset()
+        ignored = await self._ask_git(names)
+        if not (ignored and ignored.names):
+            return frozenset()
+        saving = await plan_saving(goal, self._dest, sorted(ignored.names), ctx)
+        ctx.warn(_unknown_warning(goal, ignored.names, saving))
+        if not saving.is_possible:
+            return ignored.names
+        self.set_aside = ignored.names
+        return frozenset()
 
     async def may_be_emptied(self) -> bool:
         """Return whether emptying the folder is safe: Git guards it, or the files were ours."""
@@ -406,6 +424,16 @@ def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
     return Warn.FOLDER_EMPTIED.saying(
         f"the source {goal.origin} has none of its Git-ignored files left, so delete removes "
         f"{names} from {goal.path}: put them back; to remove them on purpose, {on_purpose}"
+    )
+
+
+def _unknown_warning(goal: Goal, names: Collection[str], saving: Saving) -> NamedWarning:
+    outcome = f"moves {named(names)} to {saving.root}"
+    if not saving.is_possible:
+        outcome = f"cannot move {named(names)} to {saving.root}, and leaves them"
+    return Warn.IGNORED_FILES_KEPT.saying(
+        f"delete {outcome}, because Git ignores them, and nobody has applied them: "
+        f"put them into {goal.origin} if they are yours, or exclude them if the player writes them"
     )
 
 

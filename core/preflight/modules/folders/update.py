@@ -72,6 +72,8 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
             saving = await _save_edits(now, found.plan, ctx)
+        elif goal.set_aside:
+            saving = await _set_aside(found, ctx)
         await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 
@@ -110,6 +112,16 @@ async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Savi
     saving = await plan_saving(now.goal, now.dest, plan.steps.saves, ctx)
     plan.steps.save_folder = saving.folder
     ctx.warn(saving_warning("move", plan.steps.saves, saving))
+    return saving
+
+
+async def _set_aside(found: Comparison, ctx: TaskContext) -> Saving:
+    """Make the plan save the files that ``ignored_files.py`` has chosen, and has warned of."""
+    steps = found.plan.steps
+    gone = {*steps.obstacles, *steps.removals} - set(steps.renames.values())
+    steps.saves = sorted(found.goal.set_aside & gone)
+    saving = await plan_saving(found.goal, found.dest, steps.saves, ctx)
+    steps.save_folder = saving.folder
     return saving
 
 

@@ -37,6 +37,7 @@ class Goal(NamedTuple):
     origin: str  # the source as the task names it
     is_pointer: Callable[[str, str], bool] | None  # of Git LFS, given an item's source and digest
     kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
+    set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
     checkout: str = ""  # the ID of the one that the source comes from, if it comes from Git

@@ -130,7 +130,8 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         known |= {film for film, by in changed_by.items() if by == checkout}
         old = {film for film in own if own[film] != playing.get(film) and (film, own[film]) in seen}
         older, kept = old - known, playing.keys() - own.keys() - known
-        loses_all = not own and bool(playing.keys() - kept)
+        loses_most = not own and len(playing.keys() - kept) > len(["list", *pages])
+        strays = files(player) - {"list", "a.html", "en/b.html", *films}
         events = forbid(bench, *(["older_version"] if is_strict else []))
         if is_strict:
             kept_too = older & playing.keys()
@@ -156,7 +157,8 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert ("delete leaves" in str(bench.lines)) == bool(kept)
         assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
         assert ("does not bring back" in str(events)) == bool(older and is_strict)
-        assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
+        assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_most
+        assert ("delete moves" in str(bench.lines)) == bool(kept and strays)
 
 
 @pytest.fixture
@@ -329,16 +331,60 @@ async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp
 
 
 def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player):
-    mine = Site(clone(tmp_path / "mine", "a.mp4"))
+    mine = Site(clone(tmp_path / "mine", "a.mp4", "b.mp4"))
     mine.playbook({"sync": {"src": "films", "dest": str(player), "delete": True}})
     settings = json.loads((mine.folder / "preflight.yml").read_text())
     mine.write("preflight.yml", json.dumps(settings | {"warnings": {"folder_emptied": "error"}}))
     mine.run("apply", "site.yml")
-    (mine.folder / "films/a.mp4").unlink()
+    for film in mine.folder.glob("films/*.mp4"):
+        film.unlink()
     mine.run("apply", "site.yml", code=1)
-    assert files(player) == {"list", "a.mp4"}
+    assert files(player) == {"list", "a.mp4", "b.mp4"}
     mine.run("apply", "site.yml", "--ignore-warning", "folder_emptied")
     assert files(player) == {"list"}
+
+
+@pytest.mark.parametrize("strays", [["npm.log"], ["a.log", "b.log"]])
+async def test_removing_a_few_ignored_files_empties_nothing(sync, bench, tmp_path, strays):
+    mine = clone(tmp_path / "mine", "index.html", *strays)
+    assert await sync(mine) == {"index.html", *strays}
+    for name in strays:
+        (mine / "films" / name).unlink()
+    assert await sync(mine) == {"index.html"}
+    assert "folder_emptied" not in str(bench.lines)
+
+
+def saved_files(player):
+    saved = read_tree(player.with_name("player.saved"))
+    return {name.partition("/")[2]: data for name, data in saved.items() if data is not None}
+
+
+async def test_clone_sets_aside_what_nobody_has_applied(sync, bench, tmp_path, player):
+    mine, job = clone(tmp_path / "mine", "a.mp4", "old.html"), clone(tmp_path / "job")
+    await sync(mine)
+    unknown = {"by hand.mp4": b"the only copy", "logs/player.log": b"started"}
+    write_tree(player, unknown)
+    assert await sync(job, dry_run=True) == {"a.mp4", "old.html", *unknown}
+    assert f"moves by hand.mp4, logs/player.log to {player}.saved" in str(bench.lines)
+    assert not player.with_name("player.saved").exists()
+    assert await sync(job) == {"a.mp4"}
+    assert saved_files(player) == unknown
+
+    write_tree(player, {"later.log": b""})
+    assert await sync(mine) == {"a.mp4", "old.html"}
+    assert saved_files(player) == unknown  # who has all the films mirrors them
+
+
+async def test_clone_leaves_what_it_cannot_set_aside(sync, bench, tmp_path, player):
+    await sync(clone(tmp_path / "mine", "a.mp4"))
+    with (player / "by hand.mp4").open("wb") as sparse:
+        sparse.truncate(2 * shutil.disk_usage(player).total)
+    job = clone(tmp_path / "job", "index.html")
+    task = {"src": f"{job}/films", "dest": str(player), "delete": True}
+    bench.change_context(transfers=Transfers(memory=SyncMemory(job)))
+    await bench.apply("sync", **task)
+    assert sorted(os.listdir(player)) == ["a.mp4", "by hand.mp4", "index.html", "list"]
+    assert "cannot move by hand.mp4" in str(bench.lines)
 
 
 async def test_film_that_leaves_git_and_returns(sync, tmp_path):
