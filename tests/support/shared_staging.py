@@ -94,6 +94,26 @@ async def check_overtaken_upload_is_not_sent_again(team):
     assert read_tree(team.dest) == {"list": b"22", "a.mp4": FILM}
 
 
+async def check_upload_goes_on_after_the_same_change(team):
+    await team.apply(team.checkout("ci", {}))
+    anna = team.checkout("anna", {"a.mp4": FILM, "list": b"22"})
+    team.meanwhile = lambda: team.apply(team.checkout("ci", {"list": b"22"}))
+    await team.apply(anna)
+    assert team.sent < len(FILM)  # since the CI job
+    assert read_tree(team.dest) == {"list": b"22", "a.mp4": FILM}
+
+
+async def check_overtaken_upload_undoes_nothing(team):
+    await team.apply(team.checkout("ci", {}))
+    for theirs in {"list": b"333"}, {"list": b"22", "new.txt": b""}:
+        anna = team.checkout("anna", {"a.mp4": FILM + theirs["list"], "list": b"22"})
+        team.meanwhile = lambda files=theirs: team.apply(team.checkout("ci", files))
+        with pytest.raises(ModuleError, match=r"^another run has updated .* during the upload"):
+            await team.apply(anna, delete=True)
+        assert read_tree(team.dest).items() >= theirs.items()
+        assert not (team.dest / "a.mp4").exists()
+
+
 async def check_abandoned_upload_goes(team):
     ci = team.checkout("ci", {})
     await team.apply(ci)

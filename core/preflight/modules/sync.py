@@ -97,7 +97,7 @@ from preflight.modules.transfers.source_folder import (
     unsupported_entry,
     walk_source,
 )
-from preflight.modules.transfers.staging import Staging, folders_of
+from preflight.modules.transfers.staging import OvertakenError, Staging, folders_of
 from preflight.modules.transfers.tree import (
     STAGING_NAME,
     Tree,
@@ -240,7 +240,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
 
 
 async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: TaskContext) -> Updated:
-    """Update the folder, and start again if files of the source are saved meanwhile."""
+    """Update the folder, and start again if the source or the folder changes meanwhile."""
     rereads = 0 if ctx.review.is_enforced else REREADS  # nobody has reviewed the new content
     checked, revised = found.goal, None
     while True:
@@ -257,6 +257,14 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
             revised = found = await compare(
                 goal, found.dest, found.permissions, found.installed, ctx
             )
+        except OvertakenError:  # as by a CI job, which may have the very same commit
+            if params.build or not rereads:
+                raise
+            dest = await scan_dest(found.goal, ctx)
+            revised = await compare(found.goal, dest, found.permissions, None, ctx)
+            if not revised.plan.is_rest_of(found.plan):
+                raise
+            found, rereads = revised, rereads - 1
 
 
 async def _stage(

@@ -317,6 +317,18 @@ class SyncPlan:
                 problem = f"{self._display(name)} changed during the upload"
                 raise ModuleError(f"{problem}: check and review it again", Reason.NOT_AS_REVIEWED)
 
+    def is_rest_of(self, earlier: SyncPlan) -> bool:
+        """Return whether this plan undoes nothing that was changed since the ``earlier`` one."""
+        names, earlier_names = (
+            {*plan.steps.obstacles, *plan.steps.moves, *plan.steps.removals}
+            for plan in (self, earlier)
+        )
+        before = earlier._dest.entries
+        return names <= earlier_names and all(
+            name in before and before[name].identity == self._dest.entries[name].identity
+            for name in files_at_risk(self._dest, self.steps)
+        )
+
     def implied_owner(self) -> list[Change]:
         """Return the owner of the new files, if they go to the account of a home."""
         new = self.steps.moves.keys() - self._dest.entries.keys()

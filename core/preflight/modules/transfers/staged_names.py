@@ -6,7 +6,7 @@ without a tag come from a source outside Git, or from an earlier release. They c
 
 An upload that is left alone may still be running, with a plan that is now out of date. So an update
 that changes the folder leaves a *trace* beside it: an empty folder with a random name. Whoever
-finds a new trace after an upload must not carry out the plan.
+finds a new trace after an upload must compare the folder again.
 """
 
 from __future__ import annotations

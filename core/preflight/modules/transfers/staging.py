@@ -59,6 +59,10 @@ _NOTED_BYTES = 1024 * 1024  # the operator is told when this much staged data is
 _FULL_BYTES = 1024 * 1024  # a disk with less free space counts as full
 
 
+class OvertakenError(ModuleError):
+    """Another run has changed the destination during an upload, so the plan is out of date."""
+
+
 def folders_of(ctx: TaskContext) -> Folders:
     """Return the folder operations for the task's target."""
     return ByRuntime(PosixFolders, "folders", "WindowsFolders").of(ctx)(ctx)
@@ -271,7 +275,7 @@ class Staging:
                 f"updated {self._dest}: apply again"
             )
         if self._names and self._names.has_new_trace(staged):
-            raise ModuleError(
+            raise OvertakenError(
                 f"another run has updated {self._dest} during the upload, so this task has "
                 "replaced nothing: get that run's changes, as with git pull, and apply again; "
                 "what has arrived is not sent twice"

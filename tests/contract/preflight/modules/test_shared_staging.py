@@ -26,6 +26,14 @@ async def test_overtaken_upload_is_not_sent_again(team):
     await shared_staging.check_overtaken_upload_is_not_sent_again(team)
 
 
+async def test_upload_goes_on_after_the_same_change(team):
+    await shared_staging.check_upload_goes_on_after_the_same_change(team)
+
+
+async def test_overtaken_upload_undoes_nothing(team):
+    await shared_staging.check_overtaken_upload_undoes_nothing(team)
+
+
 async def test_abandoned_upload_goes(team):
     await shared_staging.check_abandoned_upload_goes(team)
 
