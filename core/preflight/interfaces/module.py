@@ -198,6 +198,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state
     before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
+    after_upload: Callable[[], Awaitable[None]] = _do_nothing  # the same, but maybe hours later
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id

@@ -24,7 +24,7 @@ from preflight.advice import Advice
 from preflight.events import LastChange, NewerCommit
 from preflight.events.types import timestamp
 from preflight.interfaces.target import Account, Target
-from preflight.notes.storage import write_file
+from preflight.notes.storage import read_file, write_file
 from preflight.project.checkout import Checkout, find_edit
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
@@ -82,7 +82,8 @@ class ChangeTracker:
 
     The note is written once, and if possible before the first change. It is then there even if the
     run is cancelled, or cuts its own connection. An upload to a staging folder is no change yet.
-    The note is corrected if a task sends an edit that was saved during the run.
+    The note is corrected if a task sends an edit that was saved during the run. Such a *late* note
+    does not replace one of newer work that a colleague has applied since our login.
     """
 
     def __init__(
@@ -93,6 +94,7 @@ class ChangeTracker:
         self._settings = settings
         self._warn = warn
         self._warned_of: set[str] = set()  # a rollout logs in twice
+        self._account: Account | None = None  # as the last login found it
         self._has_tried = False
         self._writing = asyncio.Lock()  # background tasks wait for the note too
         self.written: LastChange | None = None
@@ -109,6 +111,7 @@ class ChangeTracker:
         """Warn if the target has work on this project that an apply could undo."""
         if (settings := self._settings) is None:
             return
+        self._account = account
         self.overrules_note = _is_overruled(account, settings)
         if (warning := _warning(account, settings)) and str(warning) not in self._warned_of:
             self._warned_of.add(str(warning))
@@ -118,9 +121,9 @@ class ChangeTracker:
         if self._settings:
             await self._write(target, self._settings.note)
 
-    async def before_change(self, target: Target, task: str) -> None:
+    async def before_change(self, target: Target, task: str, *, is_late: bool = False) -> None:
         if self._settings and task in self._settings.certain_tasks:
-            await self._write(target, self._settings.note)
+            await self._write(target, self._settings.note, is_late=is_late)
 
     async def after_tasks(self, target: Target, statuses: Mapping[str, str]) -> None:
         settings = self._settings
@@ -144,17 +147,27 @@ class ChangeTracker:
         if edit := await run_in_thread(find):
             note = replace(note, has_edits=True, first_edit=edit.path, editor=edit.editor)
             self._settings = replace(settings, note=note)
-            await self._write(target, note, again=True)
+            await self._write(target, note, again=True, is_late=True)
 
-    async def _write(self, target: Target, note: ChangeNote, *, again: bool = False) -> None:
+    async def _write(
+        self, target: Target, note: ChangeNote, *, again: bool = False, is_late: bool = False
+    ) -> None:
         async with self._writing:
             if self._has_tried and not again:
                 return
             name = f"{file_prefix(target.name)}{_digest([note.project, note.playbook])}.json"
             line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
-            if await write_file(target, name, line.encode()):
+            is_overtaken = is_late and self._is_newer(await read_file(target, name))
+            if not is_overtaken and await write_file(target, name, line.encode()):
                 self.written = note.summary()
             self._has_tried = True
+
+    def _is_newer(self, line: str) -> bool:
+        """Return whether a note has come since the login, and has work that this checkout lacks."""
+        account, settings = self._account, self._settings
+        if not (account and settings) or line.strip() in map(str.strip, account.change_notes):
+            return False
+        return _warning(replace(account, change_notes=(line,)), settings) is not None
 
 
 def file_prefix(target: str) -> str:

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from unittest import mock
 
@@ -182,6 +183,35 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     assert [each["last_change"]["has_edits"] for each in office.json("status")] == [is_sent] * 2
     output = laptop.run("check", "site.yml", code=int(is_sent))
     assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
+
+
+def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp_path, monkeypatch):
+    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    films = {"sync": {"src": "films", "dest": f"{office.machines}/films"}, "tags": "films"}
+    page = {"file": {"dest": f"{office.machines}/page", "content": "new"}, "tags": "page"}
+    office.playbook(films, page, targets=["a"])
+    office.write("films/new", "film")
+    office.git("add", "films", "site.yml")
+    office.git("commit", "-m", "Add a film")
+    laptop.git("pull")
+    laptop.git("commit", "--allow-empty", "-m", "Change the page")
+    laptop.user = "ben"
+    uploading, done = tmp_path / "uploading", tmp_path / "done"
+    hold = f"touch {uploading}; until [ -e {done} ]; do sleep 0.01; done"
+    script = f'case "$*" in *films/*partial*) {hold} ;; esac; exec {shutil.which("mkdir")} "$@"'
+    write_program(tmp_path / "bin" / "mkdir", script)
+    first_on_path(tmp_path / "bin", monkeypatch)
+    with ThreadPoolExecutor() as pool:
+        upload = pool.submit(office.apply, "--tags", "films")
+        try:
+            wait_until(lambda: uploading.exists() or upload.done())
+            assert not upload.done()
+            laptop.apply("--tags", "page")
+        finally:
+            done.touch()
+        upload.result()
+    assert (office.machines / "films/new").exists()
+    assert "ben has applied site.yml from commit" in office.apply(code=1)
 
 
 @pytest.mark.parametrize("is_sent", [False, True])

@@ -54,7 +54,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
     app = goal.app if found.plan.changes_content else None
     if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
         found.plan.expect_unedited(await scan_dest(goal, ctx))
-    await ctx.before_change()
+    await ctx.after_upload()
     if app and build:
         await write_entries(found.dest, build.installed.together_with(build.wanted), ctx)
 

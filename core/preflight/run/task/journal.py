@@ -130,10 +130,11 @@ class TaskJournal:
             claims = context.bases.claims(self._inputs, report.basis)
         report.started("apply", claims)
 
-    async def note_on_target(self) -> None:
+    async def note_on_target(self, *, is_late: bool = False) -> None:
         """Tell the target that this run changes it, unless it knows."""
         context = self._context
-        await context.change_tracker.before_change(context.target, self._inputs.spec.key)
+        key = self._inputs.spec.key
+        await context.change_tracker.before_change(context.target, key, is_late=is_late)
 
     def item_applied(self, result: ItemResult) -> None:
         failure = result.failure

@@ -328,6 +328,7 @@ class TaskRun:
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
             before_change=self._journal.note_on_target,
+            after_upload=partial(self._journal.note_on_target, is_late=True),
             on_changed=self.report.note_change,
             on_sent=self.report.note_sent,
             on_lost_command=self.report.lost_commands.add,
