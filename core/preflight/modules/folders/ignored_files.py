@@ -59,7 +59,7 @@ from preflight.notes.ignored_files import (
 )
 from preflight.notes.ignored_folder import Stored, read_stored
 from preflight.sources.digests import DIGESTS
-from preflight.sources.git_ignored import Ignored
+from preflight.sources.git_ignored import ANY_NAME, Ignored
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
@@ -173,11 +173,20 @@ class IgnoredFiles:
             ctx.warn(_kept_warning(self._goal, kept, problem, is_known=is_known))
             kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
         lost = [name for name in self._removable if not histories[name].is_single]
-        remaining = list(filter(_is_real_file, _files(self._source)))
-        # A source with only placeholders has its own warning, in ``deletion.py``.
-        if 0 < len(remaining) < len(lost) and not any(map(self._is_ignored, remaining)):
+        if lost and await self._has_only_exceptions():
             ctx.warn(_last_files_warning(self._goal, lost))
         return frozenset(kept)
+
+    async def _has_only_exceptions(self) -> bool:
+        """Return whether a rule such as ``/films/*`` covers the source, and matches none of it.
+
+        A source with only placeholders has its own warning, in ``deletion.py``.
+        """
+        remaining = list(filter(_is_real_file, _files(self._source)))
+        if not remaining or any(map(self._is_ignored, remaining)):
+            return False
+        ignored = await self._ask_git({ANY_NAME})
+        return bool(ignored and ignored.names)
 
     async def _protect_unknown(self, names: set[str], ctx: TaskContext) -> frozenset[str]:
         """Set aside the ignored files that nobody has applied, or else return them to be kept."""

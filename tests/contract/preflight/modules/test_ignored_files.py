@@ -39,7 +39,11 @@ def player(tmp_path):
     return tmp_path / "player"
 
 
-def clone(folder, *films, ignore=b"*.mp4\n*.log\n"):
+BY_NAME = b"*.mp4\n*.log\n"
+ALL_BUT_EXCEPTIONS = b"/films/*\n!/films/list\n!*.html\n!/films/en/\n" + BY_NAME
+
+
+def clone(folder, *films, ignore=BY_NAME):
     """Make a new checkout in ``folder``, with a playlist and these films."""
     shutil.rmtree(folder, ignore_errors=True)
     write_tree(folder, {".gitignore": ignore, "films/list": b"", ".preflight/.gitignore": b"*"})
@@ -102,8 +106,8 @@ def forbid(bench, *warnings):
 
 @pytest.mark.parametrize(("seed", "is_strict"), [(0, False), (1, False), (0, True), (2, True)])
 async def test_generated_histories(sync, bench, tmp_path, player, seed, is_strict):
-    random = Random(seed)
-    checkouts = [clone(tmp_path / name) for name in "abc"]
+    random, ignore = Random(seed), BY_NAME if seed == 0 else ALL_BUT_EXCEPTIONS
+    checkouts = [clone(tmp_path / name, ignore=ignore) for name in "abc"]
     films, pages = ["1.mp4", "2.mp4", "en/3.mp4"], set()
     mine = {checkout: {} for checkout in checkouts}  # the content of each film
     applied = {checkout: {} for checkout in checkouts}
@@ -112,7 +116,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
     for _ in range(25):
         checkout = random.choice(checkouts)
         if random.random() < 0.1:
-            clone(checkout)
+            clone(checkout, ignore=ignore)
             applied[checkout] = {}
             changed_by = {film: by for film, by in changed_by.items() if by != checkout}
         source, own, had = checkout / "films", mine[checkout], applied[checkout]
@@ -130,7 +134,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         known |= {film for film, by in changed_by.items() if by == checkout}
         old = {film for film in own if own[film] != playing.get(film) and (film, own[film]) in seen}
         older, kept = old - known, playing.keys() - own.keys() - known
-        loses_most = not own and len(playing.keys() - kept) > len(["list", *pages])
+        loses_all = ignore != BY_NAME and not own and bool(playing.keys() - kept)
         strays = files(player) - {"list", "a.html", "en/b.html", *films}
         events = forbid(bench, *(["older_version"] if is_strict else []))
         if is_strict:
@@ -157,7 +161,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert ("delete leaves" in str(bench.lines)) == bool(kept)
         assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
         assert ("does not bring back" in str(events)) == bool(older and is_strict)
-        assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_most
+        assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
         assert ("delete moves" in str(bench.lines)) == bool(kept and strays)
 
 
@@ -330,8 +334,10 @@ async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp
     assert await sync(bob) == {"a.mp4"}
 
 
-def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player):
-    mine = Site(clone(tmp_path / "mine", "a.mp4", "b.mp4"))
+@pytest.mark.parametrize("tracked", [[], ["de.html", "en.html"]])
+@pytest.mark.parametrize("films", [["a.mp4"], ["a.mp4", "b.mp4"]])
+def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player, films, tracked):
+    mine = Site(clone(tmp_path / "mine", *films, *tracked, ignore=ALL_BUT_EXCEPTIONS))
     mine.playbook({"sync": {"src": "films", "dest": str(player), "delete": True}})
     settings = json.loads((mine.folder / "preflight.yml").read_text())
     mine.write("preflight.yml", json.dumps(settings | {"warnings": {"folder_emptied": "error"}}))
@@ -339,13 +345,13 @@ def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player):
     for film in mine.folder.glob("films/*.mp4"):
         film.unlink()
     mine.run("apply", "site.yml", code=1)
-    assert files(player) == {"list", "a.mp4", "b.mp4"}
+    assert files(player) == {"list", *films, *tracked}
     mine.run("apply", "site.yml", "--ignore-warning", "folder_emptied")
-    assert files(player) == {"list"}
+    assert files(player) == {"list", *tracked}
 
 
-@pytest.mark.parametrize("strays", [["npm.log"], ["a.log", "b.log"]])
-async def test_removing_a_few_ignored_files_empties_nothing(sync, bench, tmp_path, strays):
+@pytest.mark.parametrize("strays", [["npm.log"], ["a.log", "b.log", "c.log"]])
+async def test_removing_files_that_are_ignored_by_name_empties_nothing(sync, bench, tmp_path, strays):
     mine = clone(tmp_path / "mine", "index.html", *strays)
     assert await sync(mine) == {"index.html", *strays}
     for name in strays:
