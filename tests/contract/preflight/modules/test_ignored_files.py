@@ -351,7 +351,7 @@ def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player, 
 
 
 @pytest.mark.parametrize("strays", [["npm.log"], ["a.log", "b.log", "c.log"]])
-async def test_removing_files_that_are_ignored_by_name_empties_nothing(sync, bench, tmp_path, strays):
+async def test_removing_files_ignored_by_name_empties_nothing(sync, bench, tmp_path, strays):
     mine = clone(tmp_path / "mine", "index.html", *strays)
     assert await sync(mine) == {"index.html", *strays}
     for name in strays:
