@@ -112,7 +112,10 @@ class SyncMemory:
         return self._folder is not None and is_in_repository(source)
 
     def checkout_id(self, *, create: bool) -> str:
-        """Return the random name of this checkout, or nothing if it has none."""
+        """Return the random name of this checkout, or nothing if it has none.
+
+        It depends on the path, or a colleague's copy of the project would pass for the original.
+        """
         if self._folder is None:
             return ""
         path = self._folder / "id"
@@ -122,7 +125,7 @@ class SyncMemory:
                 with file_lock(self._folder):
                     if not path.exists():
                         atomic_write(path, secrets.token_hex(8).encode())
-            return path.read_text("ascii")
+            return hashlib.sha256(path.read_bytes() + bytes(path.resolve())).hexdigest()[:16]
         return ""
 
     def checkout_of(self, source: str, *, create: bool) -> str:

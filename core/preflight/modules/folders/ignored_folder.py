@@ -111,7 +111,9 @@ class IgnoredFolder:
             return self._synced
         synced = replace(self._synced, source_stamp=self._stamp)
         source = Keys.of(self._keys(self._source)) if _notes_names(ctx) else None
-        names = hashlib.sha256(source.packed).hexdigest()[:16] if source else synced.noted_names
+        names = synced.noted_names
+        if source:  # a copied project has the original's memory, but is not in the note yet
+            names = hashlib.sha256(self._checkout.encode() + source.packed).hexdigest()[:16]
         if not self._checkout or (names == synced.noted_names and not has_changed):
             return synced
         before = await self._read(ctx)

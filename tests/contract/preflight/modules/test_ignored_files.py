@@ -360,6 +360,29 @@ async def test_removing_files_ignored_by_name_empties_nothing(sync, bench, tmp_p
     assert "folder_emptied" not in str(bench.lines)
 
 
+@pytest.mark.parametrize("ignore", [BY_NAME, b"films/"])
+async def test_copied_project_folder_is_another_checkout(sync, bench, tmp_path, ignore):
+    anna = clone(tmp_path / "anna", "a.mp4", "b.mp4", ignore=ignore)
+    forbid(bench, "others_files_deleted")
+    await sync(anna)
+    cleo = shutil.copytree(anna, tmp_path / "cleo")
+    await sync(write_tree(cleo, {"films/c.mp4": b"new"}))
+    assert await sync(anna) == {"a.mp4", "b.mp4", "c.mp4"}
+    (cleo / "films/b.mp4").unlink()
+    assert await sync(cleo) == {"a.mp4", "c.mp4"}
+
+
+@pytest.mark.parametrize("ignore", [BY_NAME, b"films/"])
+async def test_moved_project_folder_removes_its_films(sync, bench, tmp_path, ignore):
+    forbid(bench, "others_files_deleted")
+    await sync(clone(tmp_path / "old", "a.mp4", "b.mp4", ignore=ignore))
+    moved = (tmp_path / "old").rename(tmp_path / "new")
+    if ignore != BY_NAME:  # only the target knows the names in such a folder
+        await sync(moved)
+    (moved / "films/b.mp4").unlink()
+    assert await sync(moved) == {"a.mp4"}
+
+
 def saved_files(player):
     saved = read_tree(player.with_name("player.saved"))
     return {name.partition("/")[2]: data for name, data in saved.items() if data is not None}
