@@ -53,6 +53,20 @@ async def test_clone_sets_aside_a_film_that_was_copied_by_hand(bench, machine, t
     assert saved.read_bytes() == b"the only copy"
 
 
+async def test_cache_that_is_written_after_the_check_stays(bench, machine, tmp_path):
+    write_tree(tmp_path / "films", {"Intro.mp4": b"film"})
+    machine.write(r"C:\Show\cache\old", b"")
+    task = {"src": "films", "dest": r"C:\Show", "delete": True}
+    bench.change_context(checked_state=(await bench.check("sync", **task)).state)
+    machine.write(r"C:\Show\cache\new", b"")
+    await bench.apply("sync", **task)
+    assert {path.name for path in machine.path(r"C:\Show").rglob("*")} == {
+        "Intro.mp4",
+        "cache",
+        "new",
+    }
+
+
 async def test_large_file_is_compared_by_hash(bench, machine):
     machine.write(r"C:\big", b"x" * 100_000)
     (change,) = (await bench.check("file", dest=r"C:\big", content="a")).changes

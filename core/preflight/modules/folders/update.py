@@ -34,6 +34,9 @@ from preflight.modules.transfers.reconnecting import reconnecting
 from preflight.modules.transfers.staged_names import is_trace, new_trace
 from preflight.modules.transfers.staging import folders_of, for_later, with_sent
 from preflight.modules.transfers.tree import STAGING_NAME, Tree
+from preflight.system.listing import first_few
+
+_NAMED_FILES = 3
 
 Stage = Callable[[Comparison], Awaitable[Tree]]
 """Brings the plan's files into the staging folder, verifies them, and returns its listing."""
@@ -83,7 +86,24 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         await folders_of(ctx).discard(saving.root, saving.outdated)
     _carry_over_digests(found, staged, dest)
     summary = with_sent(found.plan.summary(), sent_bytes)
-    return Updated(await _record(found, dest, ctx), summary, revised)
+    after = await _record(found, dest, ctx)
+    # A reviewed apply fails instead, and says that the review has not shown their deletion.
+    if goal.delete and not ctx.review.is_enforced and (written := _written_since(found, after)):
+        goal = goal._replace(kept=goal.kept | written)
+        after = await compare(goal, dest, found.permissions, None, ctx, verifies=True)
+        names = first_few(sorted(written), _NAMED_FILES)
+        summary += f"; written on the target meanwhile, and left: {names}"
+    return Updated(after, summary, revised)
+
+
+def _written_since(before: Comparison, after: Comparison) -> set[str]:
+    """Return what is left to delete because it is new, such as a log of the running player."""
+    old, new = before.dest.entries, after.dest.entries
+    return {
+        name
+        for name in after.plan.steps.removals
+        if name not in old or (new[name].kind == "file" and new[name].stamp != old[name].stamp)
+    }
 
 
 async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:

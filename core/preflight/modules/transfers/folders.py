@@ -42,7 +42,8 @@ class Commit(msgspec.Struct, kw_only=True):
     """The steps that bring a folder up to date, in this order. Names are relative to the folder.
 
     ``moves`` maps names to staged files. Removals list children before their parents, and are never
-    recursive. ``access`` applies to a file before it appears, as does the mode of a new folder.
+    recursive, so a folder that has gained entries stays. ``access`` applies to a file before it
+    appears, as does the mode of a new folder.
     ``saves`` are files that later steps remove or replace. They end up in the new ``save_folder``.
     ``renames`` maps names in ``moves`` to files in ``removals``, which stand in for staged files.
     """

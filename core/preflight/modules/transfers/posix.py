@@ -165,6 +165,10 @@ temporary=./{TEMPORARY_NAME}
 # On a disk that refuses chmod, mkdir -m creates the folder and then fails.
 make_folder() {{ mkdir -p -m "$1" "$2" 2>/dev/null || (umask 077; mkdir -p "$2"); }}
 remove() {{ if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }}
+# A folder stays if a program has written to it since the listing.
+remove_unless_filled() {{
+  remove "$1" 2>/dev/null || [ -n "$(ls -A "$1/" 2>/dev/null)" ] || remove "$1"
+}}
 unlock() {{ [ -L "$1" ] || chmod u+w "$1" 2>/dev/null || :; }}
 move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }}
 move_here() {{
@@ -520,7 +524,7 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
             if access.mode is not None:
                 yield f"[ -L {path} ] || {_chmod(access)} {access.mode:04o} {path}"
     for name in steps.removals:
-        yield from in_folder("remove", name)
+        yield from in_folder("remove_unless_filled", name)
     if not steps.keep_staging:
         yield from in_folder("rm -rf", STAGING_NAME)
 

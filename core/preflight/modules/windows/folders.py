@@ -128,8 +128,6 @@ class WindowsFolders:
         sources = {name: f"{STAGING_NAME}/{part}" for name, part in steps.moves.items()}
         renamed = set(steps.renames.values())
         removals = [name for name in steps.removals if name not in renamed]
-        if not steps.keep_staging:
-            removals.append(STAGING_NAME)
         await self._run(
             dest.root,
             [
@@ -137,7 +135,8 @@ class WindowsFolders:
                 *(("remove", name, "") for name in steps.obstacles),
                 *(("mkdir", name, "") for name in steps.directories),
                 *(("move", name, source) for name, source in (sources | steps.renames).items()),
-                *(("remove", name, "") for name in removals),
+                *(("remove-unless-filled", name, "") for name in removals),
+                *([] if steps.keep_staging else [("remove", STAGING_NAME, "")]),
             ],
         )
 

@@ -1,5 +1,7 @@
 """What ``delete`` of ``sync`` and ``archive`` spares and refuses."""
 
+import shutil
+
 import pytest
 
 from preflight.errors import EmptySourceError, ModuleError
@@ -72,3 +74,35 @@ async def test_empty_source_empties_a_folder_only_on_purpose(bench, tmp_path):
     bench.change_context(ignored_warnings=["folder_emptied"])
     await bench.converge("sync", **task)
     assert read_tree(dest) == {}
+
+
+@pytest.mark.parametrize("name", ["new.log", "cache/new", "cache/more/new", "other/new"])
+async def test_what_the_player_writes_during_an_upload_stays_until_the_next_apply(
+    bench, tmp_path, name
+):
+    src = write_tree(tmp_path / "src", {"film": b"film"})
+    dest = write_tree(tmp_path / "dest", {"cache/old": b"", "old.log": b""})
+    put_parts = bench.target.put_parts
+
+    async def put_while_playing(folder, parts, *, become):
+        await put_parts(folder, parts, become=become)
+        write_tree(dest, {name: b"written"})
+
+    bench.target.put_parts = put_while_playing
+    result = await bench.apply("sync", src="src", dest=str(dest), delete=True)
+    left = {name: data for name, data in read_tree(dest).items() if data is not None}
+    assert left == {"film": b"film", name: b"written"}
+    assert "written on the target meanwhile, and left: " in result.message
+    await bench.apply("sync", src="src", dest=str(dest), delete=True)
+    assert read_tree(dest) == read_tree(src)
+
+
+@pytest.mark.parametrize(("tool", "old"), [("rm", "old"), ("rmdir", "old/file")])
+async def test_deletion_without_effect_still_fails(bench, tmp_path, monkeypatch, tool, old):
+    write_tree(tmp_path / "src", {"film": b"film"})
+    dest = write_tree(tmp_path / "dest", {"film": b"film", old: b""})
+    script = f'#!/bin/sh\ncase $* in *old) exit 0;; esac\nexec {shutil.which(tool)} "$@"'
+    (write_tree(tmp_path / "bin", {tool: script.encode()}) / tool).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+    with pytest.raises(ModuleError, match=r"old is .*, expected absent"):
+        await bench.apply("sync", src="src", dest=str(dest), delete=True)

@@ -32,6 +32,18 @@ function Remove-Entry([string]$Path) {
     $entry.Delete()
 }
 
+# A folder stays if a program has written to it since the listing.
+function Remove-UnlessFilled([string]$Path) {
+    try {
+        Remove-Entry $Path
+    }
+    catch {
+        if (-not [IO.Directory]::Exists($Path) -or [IO.Directory]::GetFileSystemEntries($Path).Length -eq 0) {
+            throw
+        }
+    }
+}
+
 function Move-Entry([string]$Source, [string]$Path) {
     if ([IO.File]::Exists($Path)) {
         $wasReadOnly = ([IO.FileInfo]$Path).IsReadOnly
@@ -108,6 +120,7 @@ function Invoke-Step([object]$Step, [string]$Path) {
         'move' { Move-Entry (Resolve-Entry $Step.source) $Path }
         'save' { Save-Entry $Path $Step.source }
         'remove' { Remove-Entry $Path }
+        'remove-unless-filled' { Remove-UnlessFilled $Path }
     }
 }
 
