@@ -43,6 +43,7 @@ warnings:
   lost_backslashes: error
   never_tag: error
   newer_commit: error
+  private_source: error
   secret_as_text: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
   older_version: error
