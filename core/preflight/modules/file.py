@@ -19,9 +19,9 @@ helps. A larger one takes a few more round trips, so that its upload can
 [resume](../transfers.md#resuming). Either way, the old file stays until the new one is complete.
 
 You can keep working while an apply runs. If you save a `src` of less than 4 MiB during its upload,
-it is read again and the task goes on. A larger file, or one that keeps changing, fails the task and
-replaces nothing. So does any change in a [reviewed apply](../../guides/review.md), which sends only
-what you have reviewed.
+the task goes on, and sends a whole version: the old one or the new one. A larger file, or one that
+keeps changing, fails the task and replaces nothing. So does any change in a
+[reviewed apply](../../guides/review.md), which sends only what you have reviewed.
 
 If Git ignores the `src`, a colleague may have applied a newer one. `file` then
 [warns, or holds yours back](../transfers.md#films-that-git-ignores), as `sync` does.
