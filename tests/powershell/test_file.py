@@ -45,7 +45,11 @@ async def test_clone_sets_aside_a_film_that_was_copied_by_hand(bench, machine, t
         files = {".gitignore": b"*.mp4", "films/list": b""} | films
         subprocess.run(["git", "init", "-q", write_tree(tmp_path / name, files)], check=True)
         bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / name)))
-        await bench.apply("sync", src=f"{name}/films", dest=r"C:\Show", delete=True)
+        task = {"src": f"{name}/films", "dest": r"C:\Show", "delete": True}
+        machine.write(r"C:\Show\cached.mp4", b"gone before it is saved")
+        bench.change_context(checked_state=(await bench.check("sync", **task)).state)
+        machine.path(r"C:\Show\cached.mp4").unlink()
+        await bench.apply("sync", **task)
         if films:
             machine.write(r"C:\Show\de\Speech.mp4", b"the only copy")
     assert {path.name for path in machine.path(r"C:\Show").iterdir()} == {"Intro.mp4", "list"}

@@ -182,7 +182,13 @@ move_across() {{
 # Link files into a private folder. They also stay here, in case a later step fails.
 save() {{ (
   umask 077; to=$1; shift
-  mkdir -p "$to" && (enter "$to") && {{ ln "$@" "$to" 2>/dev/null || cp -pP "$@" "$to"; }}
+  mkdir -p "$to" && (enter "$to") || exit
+  {{ ln "$@" "$to" || cp -pP "$@" "$to"; }} 2>/dev/null && exit
+  # The player may have removed some since the listing, as it does in a cache.
+  for name; do
+    [ ! "$name" -ef "$to/$name" ] || continue
+    cp -pP "$name" "$to" || {{ [ ! -e "$name" ] && [ ! -L "$name" ]; }} || exit
+  done
 ) }}
 # Create a file here, to see which group it gets, and whether it gets an ACL or a label.
 probe() {{

@@ -9,6 +9,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.ignored_files import REMOVED, History, now_ms, write_folder_note
@@ -402,6 +403,32 @@ async def test_clone_sets_aside_what_nobody_has_applied(sync, bench, tmp_path, p
     write_tree(player, {"later.log": b""})
     assert await sync(mine) == {"a.mp4", "old.html"}
     assert saved_files(player) == unknown  # who has all the films mirrors them
+
+
+async def test_clone_sets_aside_a_cache_that_the_player_turns_over(sync, bench, tmp_path, player):
+    await sync(clone(tmp_path / "mine", "a.mp4"))
+    write_tree(player, {f"cache/{number}.log": b"cached" for number in range(3)})
+    put_parts = bench.target.put_parts
+
+    async def put_while_playing(folder, parts, *, become):
+        await put_parts(folder, parts, become=become)
+        (player / "cache/1.log").rename(player / "cache/3.log")
+
+    bench.target.put_parts = put_while_playing
+    assert await sync(clone(tmp_path / "job", "new.html")) == {"a.mp4", "new.html", "cache/3.log"}
+    assert saved_files(player) == {"cache/0.log": b"cached", "cache/2.log": b"cached"}
+
+
+async def test_file_stays_if_saving_it_fails(sync, tmp_path, player, monkeypatch):
+    await sync(clone(tmp_path / "mine", "a.mp4"))
+    write_tree(player, {"by hand.mp4": b"the only copy"})
+    (tmp_path / "bin").mkdir()
+    for tool in ("ln", "cp"):
+        (tmp_path / "bin" / tool).symlink_to(shutil.which("false"))
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+    with pytest.raises(ModuleError, match="cannot update"):
+        await sync(clone(tmp_path / "job"))
+    assert (player / "by hand.mp4").read_bytes() == b"the only copy"
 
 
 async def test_clone_leaves_what_it_cannot_set_aside(sync, bench, tmp_path, player):

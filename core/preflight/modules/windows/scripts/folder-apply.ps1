@@ -84,7 +84,12 @@ function Save-Entry([string]$Path, [string]$Destination) {
         }
     }
     [void][IO.Directory]::CreateDirectory($folder)
-    [IO.File]::Move($Path, $Destination)
+    try {
+        [IO.File]::Move($Path, $Destination)
+    }
+    catch [IO.FileNotFoundException] {
+        return  # the player has removed it since the listing, as it does in a cache
+    }
 }
 
 # Unlike File.Copy, this can be cancelled, and copies no attributes.
