@@ -46,7 +46,7 @@ class Updated(NamedTuple):
     after: Comparison
     summary: str
     revised: Comparison | None
-    """What was carried out, if the app has edited files since the check."""
+    """What was carried out, if a program has changed the folder since the check."""
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
@@ -85,15 +85,15 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
     if saving and saving.outdated:
         await folders_of(ctx).discard(saving.root, saving.outdated)
     _carry_over_digests(found, staged, dest)
-    summary = with_sent(found.plan.summary(), sent_bytes)
-    after = await _record(found, dest, ctx)
+    after, left = await _record(found, dest, ctx), ""
     # A reviewed apply fails instead, and says that the review has not shown their deletion.
     if goal.delete and not ctx.review.is_enforced and (written := _written_since(found, after)):
         goal = goal._replace(kept=goal.kept | written)
         after = await compare(goal, dest, found.permissions, None, ctx, verifies=True)
-        names = first_few(sorted(written), _NAMED_FILES)
-        summary += f"; written on the target meanwhile, and left: {names}"
-    return Updated(after, summary, revised)
+        found.plan.drop_remaining_folders(dest)
+        revised, names = found, first_few(sorted(written), _NAMED_FILES)
+        left = f"; written on the target meanwhile, and left: {names}"
+    return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised)
 
 
 def _written_since(before: Comparison, after: Comparison) -> set[str]:

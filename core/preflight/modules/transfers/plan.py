@@ -234,6 +234,14 @@ class SyncPlan:
         allowed = set(current.steps.removals)
         self.steps.removals = [name for name in self.steps.removals if name in allowed]
 
+    def drop_remaining_folders(self, after: Tree) -> None:
+        """Do not report the removal of a folder that has gained entries, and so is still there."""
+        removed = (name for name in self.steps.removals if name in after.entries)
+        folders = {name for name in removed if after.entries[name].kind == "directory"}
+        paths = set(map(self._display, folders))
+        self.steps.removals = [name for name in self.steps.removals if name not in folders]
+        self._changes = [change for change in self._changes if change.path not in paths]
+
     @property
     def needed_bytes(self) -> int:
         """The free space that the transfer still needs."""

@@ -93,6 +93,11 @@ async def test_what_the_player_writes_during_an_upload_stays_until_the_next_appl
     left = {name: data for name, data in read_tree(dest).items() if data is not None}
     assert left == {"film": b"film", name: b"written"}
     assert "written on the target meanwhile, and left: " in result.message
+    removed = {change.path for change in result.check.changes if change.after is None}
+    gone = {
+        f"{dest}/{old}" for old in ("cache", "cache/old", "old.log") if not (dest / old).exists()
+    }
+    assert removed == gone
     await bench.apply("sync", src="src", dest=str(dest), delete=True)
     assert read_tree(dest) == read_tree(src)
 
