@@ -76,7 +76,6 @@ from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_vault import encrypted_variables
-from preflight.validation.changed_variables import changed_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.lint import lint_playbook
@@ -256,7 +255,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
         warnings += overridden_import_vars(self.playbook, self.plans)
-        warnings += changed_variables(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
         warnings += ansible_vars_in_roles(self.playbook, self.plans, self.templates)
         warnings += undefined_in_conditions(self.playbook, self.plans)

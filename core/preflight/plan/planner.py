@@ -16,7 +16,7 @@ from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.nested import TextJoiner, texts_in
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.templating.ansible_names import ANY_NAME, mentioned_facts
+from preflight.project.templating.ansible_names import mentioned_facts
 from preflight.project.variables import parse_override
 
 _FACTS = re.compile(r"\b(facts|env)\b")
@@ -48,7 +48,6 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     modules: dict[str, str] = {}
     needs_facts: bool = True
     ansible_facts: frozenset[str] = frozenset()  # those mentioned outside template files
-    vars_mention_ansible: bool = False  # a variable may read one of Ansible's names
     has_become: bool | None = None  # see Playbook.has_become
     unfinished: dict[str, list[int]] = {}  # half-applied tasks and their finished items
     earlier_statuses: dict[str, str] = {}  # of the tasks that a retried run completed
@@ -136,14 +135,7 @@ def plan(
         texts = (ansible_texts[id(tasks)], *templates)
         wanted = frozenset(fact for text in texts for fact in mentioned_facts(text, scope))
         plans.append(
-            replace(
-                common,
-                host=host,
-                vars=scope,
-                needs_facts=needs_facts,
-                ansible_facts=wanted,
-                vars_mention_ansible=any(map(_mentions_ansible, templates)),
-            )
+            replace(common, host=host, vars=scope, needs_facts=needs_facts, ansible_facts=wanted)
         )
     return plans, problems
 
@@ -209,11 +201,6 @@ def _spares_by_facts(running: Sequence[TaskSpec], tasks: Sequence[TaskSpec]) -> 
 def _uses_facts(text: str) -> bool:
     """Return whether a template mentions ``facts`` or ``env``."""
     return "{{" in text and _mentions_facts(text)
-
-
-@lru_cache(maxsize=4096)
-def _mentions_ansible(text: str) -> bool:
-    return ANY_NAME.search(text) is not None
 
 
 @lru_cache(maxsize=4096)

@@ -30,7 +30,6 @@ class Warn(StrEnum):
     VARS_FILE_IGNORED = auto()
 
     # Playbooks and templates
-    CHANGED_VARIABLE = auto()
     CONFLICTING_TASKS = auto()
     CONSTANT_CONDITION = auto()
     HIDDEN_VARIABLE = auto()
@@ -187,7 +186,7 @@ class Warn(StrEnum):
         return self.saying(problem.message).at(problem)
 
 
-RETIRED: frozenset[str] = frozenset()
+RETIRED = frozenset({"changed_variable"})
 """The names of warnings that no longer exist. A project may still list them, without effect."""
 
 

@@ -4,8 +4,6 @@ import ast
 import re
 from pathlib import Path
 
-import pytest
-
 from preflight.project import warning_names
 from preflight.warnings import Warn
 
@@ -64,7 +62,6 @@ def test_every_name_is_in_use():
     assert [it for it in Warn if it.name not in in_python and it.value not in in_scripts] == []
 
 
-def test_retired_name_is_still_accepted(monkeypatch: pytest.MonkeyPatch):
+def test_retired_name_is_still_accepted():
     assert warning_names.unknown_warning("gone").startswith("unknown warning 'gone'")
-    monkeypatch.setattr(warning_names, "RETIRED", frozenset({"gone"}))
-    assert warning_names.unknown_warning("gone") == ""
+    assert warning_names.unknown_warning("changed_variable") == ""
