@@ -45,6 +45,7 @@ warnings:
   newer_commit: error
   private_source: error
   secret_as_text: error
+  vars_file_ignored: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
   older_version: error
   others_files_deleted: error

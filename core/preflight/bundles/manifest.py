@@ -25,6 +25,8 @@ RESULTS_VERSION = 5
 """Format 4 plus task keys such as ``failed_when``, which older engines would silently ignore."""
 ROLES_VERSION = 6
 """Format 5 plus the variables and search order of roles, which older engines would ignore."""
+SHARED_ROLES_VERSION = 7
+"""Format 6 plus roles that see each other's variables, and search ``files`` first."""
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")

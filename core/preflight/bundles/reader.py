@@ -18,12 +18,10 @@ import msgspec
 
 from preflight.bundles.legacy import read_legacy_manifest
 from preflight.bundles.manifest import (
-    EXTERNAL_FILES_VERSION,
     FORMAT_VERSION,
     MANIFEST_NAME,
     MAX_MANIFEST_BYTES,
-    RESULTS_VERSION,
-    ROLES_VERSION,
+    SHARED_ROLES_VERSION,
     SIGNATURE_NAME,
     Manifest,
     decode_json,
@@ -123,7 +121,7 @@ class BundleReader:
 
     def _read_manifest(self) -> Manifest:
         version = decode_json(MANIFEST_NAME, self.signed, _Version).format_version
-        if version in (FORMAT_VERSION, EXTERNAL_FILES_VERSION, RESULTS_VERSION, ROLES_VERSION):
+        if FORMAT_VERSION <= version <= SHARED_ROLES_VERSION:
             return decode_manifest(self.signed)
         if version in (1, 2):
             return read_legacy_manifest(

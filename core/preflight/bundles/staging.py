@@ -20,6 +20,7 @@ from preflight.bundles.manifest import (
     FORMAT_VERSION,
     RESULTS_VERSION,
     ROLES_VERSION,
+    SHARED_ROLES_VERSION,
     BundledModule,
     Machine,
     Manifest,
@@ -166,8 +167,10 @@ def _add_origins(
 
 def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
     """Return the oldest format that can hold the bundle."""
-    has_role = any(each.in_roles or (each.role and each.role.names) for each in actions_of(tasks))
-    if has_role or any(task.config_files for task in tasks):
+    if any(task.is_in_role for task in tasks):
+        return SHARED_ROLES_VERSION
+    has_variables = any(each.role and each.role.names for each in actions_of(tasks))
+    if has_variables or any(task.config_files for task in tasks):
         return ROLES_VERSION
     if any(task.handles_result or task.reads for task in tasks):
         return RESULTS_VERSION
@@ -216,7 +219,7 @@ def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
         values += [task.params, task.become, task.for_each]
         values += [action.inputs.given for action in task.actions]
     roles = (action.role for action in actions_of([*plan.tasks, *plan.health]) if action.role)
-    values += [[role.defaults, role.vars] for role in roles]
+    values += [role.layers for role in roles]
     for keys, text in texts_with_paths((), values):
         if is_plaintext_password(keys[-1], text):
             hint = "run preflight secret encrypt NAME, and write secret:NAME"

@@ -413,7 +413,11 @@ def _load_playbook(
     config_files = [project.folder / CONFIG_NAME, *project.paths]
     try:
         playbook, problems = read_playbook(
-            path, builtins=builtins_without(plugins), find_action=find, config_files=config_files
+            path,
+            builtins=builtins_without(plugins),
+            find_action=find,
+            config_files=config_files,
+            hosts_file=project.hosts_file,
         )
     except ConfigError as exc:
         return None, list(exc.problems)

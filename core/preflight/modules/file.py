@@ -602,8 +602,14 @@ def bind_file(args: Args) -> FileParams:
         args = {**args, "content": data.decode("utf-8", "surrogateescape")}
     params = bind(args, FileParams)
     if params.dest.endswith("/"):
-        raise invalid(f"dest {params.dest!r} names a folder: add the file name")
+        raise invalid(f"dest {params.dest!r} names a folder: {folder_path_advice(params)}")
     return params
+
+
+def folder_path_advice(params: FileParams) -> str:
+    """Say what to write if ``dest`` ends in a separator."""
+    is_removal = params.ensure == "absent"
+    return "remove it with the 'directory' module" if is_removal else "add the file name"
 
 
 async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | None:

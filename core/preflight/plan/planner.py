@@ -182,7 +182,7 @@ def _texts_and_conditions(
     actions = actions_of(tasks)
     values: list[object] = [[task.name, task.params, task.become, task.for_each] for task in tasks]
     values += [[action.name, action.inputs.given, action.inputs.defaults] for action in actions]
-    values += [[action.role.defaults, action.role.vars] for action in actions if action.role]
+    values += [action.role.layers for action in actions if action.role]
     texts = texts_in([values, plugin_configs])
     conditions = [step.when for step in (*tasks, *actions) if isinstance(step.when, str)]
     conditions += [text for task in tasks for text in task.result_conditions]

@@ -22,6 +22,8 @@ from preflight.warnings import NamedWarning, Warn
 _STANZA = b"-> "
 _GREASE = b"-grease"  # dummy stanzas that age adds to keep parsers tolerant
 
+_WHILE_MOVING = "see preflight help passwords while you move"
+
 
 def validate_secrets(
     plans: Sequence[TargetPlan], vault: Vault, playbook: Playbook
@@ -58,9 +60,11 @@ def plaintext_passwords(
     A role's defaults are meant to be overridden, not edited, so they count only while in use.
     """
     has_defaults = source in playbook.default_sources
-    fix = "override it with secret:NAME in group_vars" if has_defaults else "use secret:NAME"
-    if source in (*inventory, *playbook.role_sources):
-        fix += "; if Ansible reads this file too, see preflight help passwords while you move"
+    fix = "use secret:NAME"
+    if has_defaults:
+        fix = f"override it with secret:NAME in a file that Ansible does not read: {_WHILE_MOVING}"
+    elif source in (*inventory, *playbook.role_sources):
+        fix += f", unless Ansible reads this file too: {_WHILE_MOVING}"
     message = f"looks like a plain-text password: run preflight secret encrypt NAME, {fix}"
     for keys, text in texts_with_paths((), source.data):
         if not keys or keys[0] in ("secrets", "warnings"):

@@ -29,8 +29,8 @@ from preflight.project.parsing.text_file import MAX_FILE_BYTES
 from preflight.project.playbook.model import (
     Playbook,
     TaskSpec,
+    is_builtin_action,
     resolve_source,
-    users_folder,
 )
 from preflight.project.playbook.source_hints import is_only_in_templates, missing_source_hint
 from preflight.project.templating.scope import REFERENCE
@@ -425,7 +425,7 @@ def _missing_sources(task: TaskSpec, playbook: Path, *, installers: bool) -> Ite
         folders = task.folders(playbook)
         if message := _source_error(task, name, source, folders):
             # Inside a built-in action, the mistake is in the task that uses the action.
-            steps = (it for it in (task, *task.actions) if it.file.parent == users_folder(folders))
+            steps = (it for it in (task, *task.actions) if not is_builtin_action(it.file.parent))
             step = next(steps, task)
             if is_windows_path(source) and not os.path.exists(resolve_source(source, folders)):
                 message += _target_path_hint(task.module, name, source, in_action=step is not task)

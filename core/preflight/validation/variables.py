@@ -124,6 +124,9 @@ def undefined_vars(
         path = tuple(name.split("."))
         file = next((file for file in files.get(key, ()) if path in file.needs), None)
         problem = file.problem(message, file.line_of(name)) if file else step.problem(message)
+        if broken := _unread_files(playbook, step, Warn.VARS_FILE_IGNORED):  # one error for all
+            problem.message = f"vars.{name} is not defined, and {broken[0]}"
+            message = broken[0].file
         uses.setdefault(message, []).append(problem)
     problems = [each for group in uses.values() for each in (group if each_use else group[:1])]
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
@@ -153,17 +156,24 @@ def _inside(action: Action | None, variables: dict[str, object]) -> dict[str, ob
 
 
 def _role_hint(playbook: Playbook, step: TaskSpec | Action, name: str) -> str:
-    """Explain a name that is undefined because it is in another role, or in an unread file."""
+    """Explain a name that is undefined because it belongs to another action."""
     around = {action.ref for action in step.actions}
     for action in actions_of(playbook.tasks):
         if action.role and name in action.role.names and action.ref not in around:
-            return f": only the tasks of {action.ref} see it; to share it, set it in group_vars/all"
-    folders = [each.file.parent for each in (step, *step.actions)][:-1]  # the last is a playbook's
-    for warning in playbook.role_warnings:
-        is_unread = warning.name is Warn.VARS_FILE_IGNORED
-        if is_unread and any(map(Path(warning.file).is_relative_to, folders)):
-            return f", and {warning.file} is not read: validate says why"
+            who = "and the roles of its playbook " if action.in_roles else ""
+            fix = "to share it, set it in group_vars/all"
+            return f": only the tasks of {action.ref} {who}see it; {fix}"
     return ""
+
+
+def _unread_files(playbook: Playbook, step: TaskSpec | Action, name: Warn) -> list[NamedWarning]:
+    """Return the warnings of that name about the variable files of the actions around a step."""
+    folders = [each.file.parent for each in (step, *step.actions)][:-1]  # the last is a playbook's
+    return [
+        warning
+        for warning in playbook.role_warnings
+        if warning.name is name and any(map(Path(warning.file).is_relative_to, folders))
+    ]
 
 
 def _encrypted_files(
@@ -175,11 +185,7 @@ def _encrypted_files(
         names = set(targets)
         for host in (host for host in project.hosts if host.name in names):
             files += (each.name for each in project.variables.layers_of(host) if each.is_encrypted)
-    folders = [each.file.parent for each in (step, *step.actions)][:-1]  # the last is a playbook's
-    for warning in playbook.role_warnings:
-        is_encrypted = warning.name is Warn.ANSIBLE_VAULT
-        if is_encrypted and any(map(Path(warning.file).is_relative_to, folders)):
-            files.append(warning.file)
+    files += (warning.file for warning in _unread_files(playbook, step, Warn.ANSIBLE_VAULT))
     return list(dict.fromkeys(files))
 
 

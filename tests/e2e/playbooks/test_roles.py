@@ -2,9 +2,8 @@
 
 import itertools
 import json
+import platform
 import shutil
-import subprocess
-import sys
 import zipfile
 from pathlib import Path
 
@@ -17,6 +16,7 @@ from preflight.request import Request
 from tests.support.command import environment, preflight
 from tests.support.git_server import git_server
 from tests.support.pages import files
+from tests.support.roles import ansible, ansible_inventory, renders, role, writes
 from tests.support.site import Site, sh
 
 
@@ -27,46 +27,9 @@ def site(tmp_path):
     return site
 
 
-def role(site, *tasks, name="kiosk", defaults=None, vars=None, **keys):
-    site.write(f"roles/{name}/action.yml", json.dumps({"tasks": tasks, **keys}))
-    for folder, text in (("defaults", defaults), ("vars", vars)):
-        if text is not None:
-            site.write(f"roles/{name}/{folder}/main.yml", text)
-
-
-def writes(site, content, name="out", **keys):
-    return {"name": name, "file": {"dest": str(site.folder / name), "content": content}, **keys}
-
-
-def renders(site, template, name="out"):
-    return {"name": name, "file": {"dest": str(site.folder / name), "content_template": template}}
-
-
 def apply_strictly(site, *flags):
     assert "warning" not in site.run("validate", "site.yml", "--strict", *flags)
     assert "warning" not in site.apply(*flags)
-
-
-def ansible(site, *args):
-    program = Path(sys.executable).with_name("ansible-playbook")
-    if not program.exists():
-        pytest.skip("needs ansible-core")
-    env = environment(site.folder, LC_ALL="C.UTF-8", ANSIBLE_PYTHON_INTERPRETER=sys.executable)
-    env["PYTHONWARNINGS"] = "ignore"  # our own tests turn them into errors
-    result = subprocess.run(
-        [program, "-i", "hosts.ini", *args],
-        cwd=site.folder,
-        env=env,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-    )
-    assert result.returncode == 0, result.stdout + result.stderr
-
-
-def ansible_inventory(site):
-    site.write("hosts.ini", "[kiosks]\nhere ansible_connection=local\n")
-    site.write("preflight.yml", "inventory: {hosts_file: hosts.ini, vars_dir: .}")
 
 
 @pytest.mark.slow
@@ -207,7 +170,111 @@ def test_each_role_has_its_own_variables(site):
     apply_strictly(site)
     assert [site.read(name) for name in ("one", "part", "two")] == ["a", "a", "b"]
     site.playbook({"uses": "kiosk"}, writes(site, "{{ page }}"))
-    assert "page is not defined: only the tasks of kiosk see it" in site.apply(code=2)
+    assert "only the tasks of kiosk and the roles of its playbook see it" in site.apply(code=2)
+
+
+def test_a_role_reads_the_variables_of_the_other_roles_of_its_playbook(site, tmp_path):
+    role(site, name="common", defaults="{turn: 90, url: '{{ server }}/{{ page }}', page: a}")
+    role(site, name="later", vars="server: cms")
+    role(site, renders(site, "page.j2"), defaults="page: own")
+    site.write("roles/kiosk/templates/page.j2", "{{ turn | default(0) }} {{ url }} {{ of_play }}")
+    tasks = {"uses": "common"}, {"uses": "kiosk"}, {"uses": "later", "when": False}
+    site.playbook(*tasks, vars={"of_play": "={{ turn }}"})
+    apply_strictly(site)
+    assert site.read("out") == "90 cms/own =90"
+
+    site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
+    site.run("check", "site.yml", "--save", "seen.json")
+    site.write("roles/later/vars/main.yml", "{server: cms, unread: 1}")
+    assert "playbooks: 1 up to date" in site.run("status")
+    site.edit("roles/common/defaults/main.yml", "90", "180")
+    assert "playbooks: 1 edited" in site.run("status")
+    assert preflight(site.folder, "apply", "--reviewed", "seen.json").code != 0
+    site.apply("--processes", "2")
+    assert site.read("out") == "180 cms/own =180"
+    (bundle,) = (tmp_path / "stick").glob("*.zip")
+    site.run("apply", "--bundle", str(bundle), "-t", "here")
+    assert site.read("out") == "90 cms/own =90"
+
+
+def test_other_roles_change_no_name_that_has_a_value(site):
+    names = "of_play", "own", "open", "ansible_managed", "flag"
+    role(site, name="other", vars=json.dumps(dict.fromkeys([*names, "free"], "other")))
+    text = "{{ [" + ", ".join(names) + "] | tojson }}"
+    called = {"uses": "plain"}
+    role(
+        site,
+        writes(site, text),
+        called,
+        defaults="{own: own, via: '{{ free }}'}",
+        inputs={"open": {}},
+    )
+    plain = writes(site, "{{ free | default('unset') }} {{ via }}", "plain")
+    site.write("actions/plain/action.yml", json.dumps({"tasks": [plain]}))
+    outside = writes(site, "{{ free | default('unset') }}", "outside")
+    site.playbook({"uses": "other"}, {"uses": "kiosk"}, outside, vars={"of_play": "play"})
+    site.apply("-e", "flag=e")
+    assert json.loads(site.read("out")) == ["play", "own", None, "Ansible managed", "e"]
+    assert (site.read("plain"), site.read("outside")) == ("unset other", "unset")
+
+
+def test_roles_of_an_imported_playbook_are_those_of_another_play(site):
+    role(site, name="other", defaults="turn: 90")
+    role(site, writes(site, "{{ turn | default(0) }}"))
+    site.write("hall.yml", "tasks: [{uses: other}]")
+    site.playbook({"uses": "kiosk"}, **{"import": ["hall.yml"]})
+    site.apply()
+    assert site.read("out") == "0"
+
+
+def test_secret_and_fact_of_another_role_are_available(site):
+    site.run("secret", "identity", "generate", "--out", "key.txt")
+    site.write("value", "rosebud-1941")
+    site.run("secret", "encrypt", "wifi", "--from-file", "value", "--identity", "key.txt")
+    role(site, name="common", defaults="{key: 'secret:wifi', system: '{{ ansible_system }}'}")
+    role(site, sh(f"echo {{{{ key }}}} {{{{ system }}}} | tee {site.folder}/out"))
+    site.playbook({"uses": "common"}, {"uses": "kiosk"})
+    assert "rosebud-1941" not in site.apply("-v")
+    assert site.read("out") == f"rosebud-1941 {platform.system()}\n"
+
+
+def test_a_roles_variable_sees_the_results_of_a_part(site):
+    def said(word):
+        return sh(f"printf {word}") | {"register": "said", "read_only": True}
+
+    call = {"uses": "kiosk/boot", "with": {"given": "{{ said.stdout }}"}}
+    variables = "{line: '{{ said.stdout }}!', given: ''}"
+    role(site, said("role"), call, writes(site, "{{ line }}", "after"), vars=variables)
+    tasks = said("part"), writes(site, "{{ line }} {{ given }}"), {"uses": "kiosk/boot/inner"}
+    role(site, *tasks, name="kiosk/boot", inputs={"given": {}})
+    role(site, said("inner"), writes(site, "{{ line }}", "inner"), name="kiosk/boot/inner")
+    apply_strictly(site)
+    assert [site.read(name) for name in ("out", "inner", "after")] == [
+        "part! role",
+        "inner!",
+        "role!",
+    ]
+
+
+def test_backslashes_keep_their_meaning_outside_roles(site):
+    role(site, writes(site, "{{ path }}"), defaults=r"""path: '{{ "C:\\temp" }}'""")
+    site.apply()
+    assert site.read("out") == r"C:\\temp"
+    move_to_actions(site)
+    site.apply()
+    assert site.read("out") == r"C:\temp"
+
+
+def test_variable_file_with_a_mistake_stops_a_new_project(tmp_path):
+    site = Site(tmp_path)
+    (tmp_path / "preflight.yml").unlink()
+    site.run("init")
+    broken = "volume: 5\ntitle: Hall 2: Dinosaurs"
+    role(site, writes(site, "{{ volume }}"), defaults="volume: 100", vars=broken)
+    site.playbook({"uses": "kiosk"})
+    assert "vars/main.yml:2" in site.run("validate", "site.yml", code=2)
+    assert "vars/main.yml:2" in site.apply("-t", "local", code=2)
+    assert site.read("out") is None
 
 
 def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
@@ -216,7 +283,7 @@ def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
     site.write("hosts.ini", "here ansible_connection=local\nthere ansible_connection=local\n")
     site.write("host_vars/here.yml", "smtp_password: ''")
     # Not in the playbook, whose variables would replace the password of here.
-    assert "override it with secret:NAME in group_vars" in site.run("validate", "site.yml")
+    assert "secret:NAME in a file that Ansible does not read" in site.run("validate", "site.yml")
     site.write("host_vars/there.yml", "smtp_password: ''")
     site.run("validate", "site.yml", "--strict")
     site.write(
@@ -224,7 +291,7 @@ def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
     )  # the inventory cannot override it
     warning = site.run("validate", "site.yml", "--strict", code=2)
     assert "vars/main.yml:1" in warning
-    assert "if Ansible reads this file too" in warning
+    assert "unless Ansible reads this file too" in warning
 
 
 def test_advice_for_blockinfile_takes_over_the_block_of_ansible(site):
@@ -274,7 +341,9 @@ def test_mistakes_are_explained(site):
     assert "vars.server is not defined" in output
     assert "vars.pagee is not defined; did you mean 'page'?" in output
     site.edit("roles/kiosk/defaults/main.yml", "}}'}", "}}'")
-    assert "/kiosk/defaults/main.yml is not read: validate says why" in site.apply(code=2)
+    (error,) = (line for line in site.apply(code=2).splitlines() if "is not defined" in line)
+    assert "/kiosk/defaults/main.yml:" in error
+    assert "the action gets no variables from this file" in error
 
 
 def copies(site, name, **keys):
@@ -310,24 +379,47 @@ def test_order_of_the_search_is_the_same_in_a_run_and_in_a_bundle(site, tmp_path
     with zipfile.ZipFile(bundle) as archive:
         assert (b"in_roles" in archive.read("plan.json")) == (place == "roles")
         version = json.loads(archive.read("manifest.json"))["format_version"]
-        assert (version == 6) == (place == "roles")
+        assert version == (7 if place == "roles" else 3)
     for name in expected:
         site.write(name, "drifted")
     site.run("apply", "--bundle", str(bundle), "-t", "here")
     assert {name: site.read(name) for name in expected} == expected
 
 
-@pytest.mark.parametrize("place", ["roles", "actions"])
-def test_a_file_beside_the_action_comes_first(site, place):
+def test_a_file_beside_an_action_outside_roles_comes_first(site):
     role(site, renders(site, "page"), copies(site, "page"))
-    for folder in ("", "roles/kiosk/templates/", "roles/kiosk/files/"):
+    for folder in ("", "templates/", "files/", "roles/kiosk/templates/", "roles/kiosk/files/"):
         site.write(f"{folder}page", "other")
     site.write("roles/kiosk/page", "beside")
-    site.playbook({"uses": "kiosk"})
-    if place == "actions":
-        move_to_actions(site)
+    move_to_actions(site)
     apply_strictly(site)
     assert (site.read("out"), site.read("page.out")) == ("beside", "beside")
+
+
+def test_a_role_finds_each_file_where_ansible_does(site):
+    ansible_inventory(site)
+    names, ours, theirs = [], [], []
+    for module, folder, task in (("copy", "files", copies), ("template", "templates", renders)):
+        places = [f"roles/kiosk/{folder}", "roles/kiosk", f"roles/outer/{folder}", folder, "."]
+        for first in range(len(places)):
+            names.append(name := f"{module}{first}")
+            for place in places[first:]:
+                site.write(f"{place}/{name}", place)
+            ours.append(
+                copies(site, name) if task is copies else renders(site, name, f"{name}.out")
+            )
+            theirs.append({module: {"src": name, "dest": str(site.folder / f"{name}.theirs")}})
+    role(site, *ours)
+    role(site, {"uses": "kiosk"}, name="outer")
+    site.write("roles/kiosk/tasks/main.yml", json.dumps(theirs))
+    site.write("roles/outer/meta/main.yml", "dependencies: [kiosk]")
+    site.write("play.yml", "[{hosts: all, gather_facts: false, roles: [outer]}]")
+    site.playbook({"uses": "outer"})
+    apply_strictly(site)
+    ansible(site, "play.yml")
+    assert {name: site.read(f"{name}.out") for name in names} == {
+        name: site.read(f"{name}.theirs") for name in names
+    }
 
 
 def inventory_named_hosts(site):
@@ -384,6 +476,26 @@ def test_src_that_means_a_template_does_not_copy_an_inventory(site, place, name)
     assert not of_plugin.find(name).exists()
 
 
+@pytest.mark.parametrize("name", ["hosts", "./hosts", "{{ 'ho' ~ 'sts' }}"])
+@pytest.mark.parametrize("task", [copies, renders])
+def test_a_role_that_lacks_its_file_does_not_send_the_inventory(site, task, name):
+    inventory_named_hosts(site)
+    step = task(site, name)
+    step["file"]["dest"] = str(site.folder / "out")
+    role(site, step)
+    outcome = preflight(site.folder, "apply", "site.yml")
+    assert outcome.code != 0
+    assert site.read("out") is None
+    if name == "hosts":
+        assert "not mean the inventory: if you mean that, write ../../hosts" in outcome.err
+    site.write(f"{'files' if task is copies else 'templates'}/hosts", "of the playbook")
+    site.apply()
+    assert site.read("out") == "of the playbook"
+    role(site, task(site, "../../hosts"))
+    site.apply()
+    assert site.read("hosts.out" if task is copies else "out") == site.read("hosts")
+
+
 def test_src_does_not_copy_a_template(site):
     hint = "write content_template instead of src, or `src: templates/smb.j2` to copy it as it is"
     site.write("roles/kiosk/templates/smb.j2", "{{ share }}")
@@ -401,7 +513,7 @@ def test_mistakes_about_a_template_are_found_by_validate(site):
     template = site.write("roles/kiosk/templates/autostart", "{{ kiosk_ulr }}")
     role(site, renders(site, "autostrat"), renders(site, "autostart", "b"), defaults="kiosk_url: a")
     output = site.run("validate", "site.yml", code=2)
-    assert f"; it is not in {template.parent} either" in output
+    assert f"looked for {template.parent / 'autostrat'}" in output
     assert "autostart:1: vars.kiosk_ulr is not defined; did you mean 'kiosk_url'?" in output
 
 
@@ -472,7 +584,7 @@ def test_bundle_has_what_the_role_uses_and_masks_its_secret(site, tmp_path):
     (bundle,) = (tmp_path / "stick").glob("*.zip")
     with zipfile.ZipFile(bundle) as archive:
         assert b"never-told" not in archive.read("plan.json")
-        assert json.loads(archive.read("manifest.json"))["format_version"] == 6
+        assert json.loads(archive.read("manifest.json"))["format_version"] == 7
     shutil.rmtree(site.folder / "roles")
     flags = "--bundle", str(bundle), "-t", "here", "-e", "two=3", "-v"
     env = environment(site.folder, PREFLIGHT_AGE_IDENTITY=site.read("key.txt"))

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.file import EMPTY, DesiredFile, FileModule
+from preflight.modules.file import EMPTY, DesiredFile, FileModule, folder_path_advice
 from preflight.modules.paths.inspection import PathState
 from preflight.modules.support.base import Applied, Diff
 from preflight.modules.support.params import invalid, unsupported_on_windows
@@ -28,7 +28,7 @@ class WindowsFile(FileModule):
     def bind(self, args: Args) -> DesiredFile:
         file = super().bind(args)
         if file.path.endswith("\\"):
-            raise invalid(f"dest {file.path!r} is a folder path: add the file name")
+            raise invalid(f"dest {file.path!r} is a folder path: {folder_path_advice(file.params)}")
         reject_permissions(file.params)
         return file
 

@@ -66,6 +66,7 @@ class Inventory(NamedTuple):
     groups: list[str]
     variables: InventoryVariables
     warnings: list[NamedWarning]
+    hosts_file: Path | None
     paths: list[Path]
     sources: list[Source]
 
@@ -130,6 +131,7 @@ class _Assembly:
             groups=list(self._groups),
             variables=variables,
             warnings=_distinct(self._warnings),
+            hosts_file=self._hosts_file,
             paths=[*filter(None, [self._hosts_file]), *self._files.paths],
             sources=[*ansible_sources, *self._files.sources],
         )

@@ -57,6 +57,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     watch_problems: list[Problem] = []
     warnings: list[NamedWarning] = []
     warning_levels: dict[str, Level] = {}  # the key `warnings`
+    hosts_file: Path | None = None
     paths: list[Path] = []
     sources: list[Source] = []
 
@@ -140,6 +141,7 @@ def read_project(folder: Path, source: Source) -> Project:
             *map(Warn.INVALID_WATCH_SETTING.about, watch_problems),
         ],
         warning_levels=config.warnings or {},
+        hosts_file=inventory.hosts_file,
         paths=inventory.paths,
         sources=inventory.sources,
     )

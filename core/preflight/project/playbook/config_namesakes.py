@@ -16,9 +16,14 @@ from preflight.project.playbook.model import Playbook, TaskFolders, TaskSpec
 from preflight.project.root import project_of
 
 
-def with_config_files(playbook: Playbook, paths: Sequence[Path]) -> Playbook:
-    """Return the playbook with each task's ``config_files``, out of the project's ``paths``."""
+def with_config_files(
+    playbook: Playbook, paths: Sequence[Path], hosts_file: Path | None
+) -> Playbook:
+    """Return the playbook with ``config_files`` and ``hosts_file`` in each task that needs them."""
     project = project_of(playbook.path.parent)
+    hosts_name = ""
+    if hosts_file and hosts_file.is_relative_to(project.resolve()):  # no search leaves the project
+        hosts_name = hosts_file.relative_to(project.resolve()).as_posix()
     found: dict[tuple[Path, ...], list[str]] = {}
     tasks: list[TaskSpec] = []
     for task in playbook.tasks:
@@ -30,6 +35,8 @@ def with_config_files(playbook: Playbook, paths: Sequence[Path]) -> Playbook:
                 found[files] = sorted(relative)
             if found[files]:
                 task = replace(task, config_files=found[files])
+            if hosts_name and task.is_in_role:
+                task = replace(task, hosts_file=hosts_name)
         tasks.append(task)
     return replace(playbook, tasks=tasks)
 

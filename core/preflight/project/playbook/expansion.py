@@ -10,39 +10,35 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
+from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.model import Action, Role, TaskSpec
+from preflight.project.playbook.other_roles import OtherRoles
 from preflight.project.playbook.raw import merge_become
 from preflight.project.playbook.steps import Step
-from preflight.project.templating.inputs import Input, Inputs
+from preflight.project.templating.inputs import Inputs
 
 _MAX_TASKS = 100_000  # nested actions can multiply exponentially
 _Become = dict[str, object] | None
 
 
-class ActionFile(msgspec.Struct, frozen=True, kw_only=True):
-    """A loaded ``action.yml``, with its steps in execution order."""
-
-    steps: list[Step]
-    inputs: Mapping[str, Input]
-    become: object = None
-    role: Role | None = None
-    in_roles: bool = False
-
-
 class Expansion:
     """Recursively replaces steps that use actions with their tasks, omitting invalid steps."""
 
-    def __init__(self, actions: Mapping[str, ActionFile], problems: Sequence[Problem] = ()) -> None:
+    def __init__(
+        self, steps: Sequence[Step], actions: Mapping[str, ActionFile], problems: Sequence[Problem]
+    ) -> None:
+        self._steps = steps
         self._actions = actions
+        self._other_roles = OtherRoles(steps, actions)
         self._invalid = {(problem.file, *problem.pointer.split("/")[1:3]) for problem in problems}
         self.omitted_results: set[str] = set()
         self._tasks: list[TaskSpec] = []
         self._spans: dict[str, tuple[int, int]] = {}
         self._leaf_cache: dict[tuple[str, ...], list[str]] = {}
 
-    def expand(self, steps: Sequence[Step], become: _Become) -> list[TaskSpec]:
+    def expand(self, become: _Become) -> list[TaskSpec]:
         """Return the playbook's tasks. Raises :class:`ConfigError` if there are too many."""
-        self._add_steps(steps, None, become, ())
+        self._add_steps(self._steps, None, become, ())
         return [self._link(task) if task.depends_on else task for task in self._tasks]
 
     def _add_steps(
@@ -93,7 +89,7 @@ class Expansion:
             name=spec.name,
             ref=step.uses,
             inputs=Inputs(known=file.inputs, given=arguments, defaults=defaults),
-            role=file.role or msgspec.UNSET,
+            role=self._role_of(step) or msgspec.UNSET,
             in_roles=file.in_roles or msgspec.UNSET,
             when=spec.when,
             depends_on=spec.depends_on,
@@ -107,6 +103,14 @@ class Expansion:
             line=spec.line,
         )
         self._add_steps(file.steps, action, inner, needs)
+
+    def _role_of(self, step: Step) -> Role | None:
+        """Return the variables of a step's action. An outermost role gets those of the others."""
+        file = self._actions[step.uses]
+        if not file.in_roles or step.spec.is_in_role:
+            return file.role
+        shared = self._other_roles.seen_by(step.uses, step.spec.playbook_file)
+        return replace(file.role or Role(), shared=shared) if shared else file.role
 
     def _link(self, task: TaskSpec) -> TaskSpec:
         """Replace a task's references to actions with references to their tasks."""

@@ -14,9 +14,10 @@ from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.project.nested import as_dict, as_list, as_str
 from preflight.project.parsing.source import Source, read_source
 from preflight.project.parsing.suggest import did_you_mean, nearest
+from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.ansible import foreign_keys, has_plays
 from preflight.project.playbook.config_namesakes import with_config_files
-from preflight.project.playbook.expansion import ActionFile, Expansion
+from preflight.project.playbook.expansion import Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
 from preflight.project.playbook.health import health_error, with_health_defaults
 from preflight.project.playbook.model import (
@@ -51,16 +52,21 @@ FindAction = Callable[[str], Path]
 
 
 def read_playbook(
-    path: Path, *, builtins: Builtins, find_action: FindAction, config_files: Sequence[Path] = ()
+    path: Path,
+    *,
+    builtins: Builtins,
+    find_action: FindAction,
+    config_files: Sequence[Path] = (),
+    hosts_file: Path | None = None,
 ) -> tuple[Playbook, list[Problem]]:
     """Load a playbook without its invalid tasks, and return it with all problems.
 
     ``builtins`` are the modules that can be used directly as task keys. ``config_files`` are the
-    project's configuration and inventory. Raises :class:`ConfigError` only if the file cannot be
-    read as a playbook at all.
+    project's configuration and inventory, of which one may be the ``hosts_file``. Raises
+    :class:`ConfigError` only if the file cannot be read as a playbook at all.
     """
     loader = _Loader(builtins, find_action)
-    playbook = link_results(with_config_files(loader.playbook(path), config_files))
+    playbook = link_results(with_config_files(loader.playbook(path), config_files, hosts_file))
     return playbook, sort_problems(loader.problems)
 
 
@@ -120,13 +126,13 @@ class _Loader:
         if isinstance(source.data, str | int | float):  # already reported
             raise ConfigError(self.problems)
         tasks: list[TaskSpec] = []
-        expansion = Expansion(self._actions, self.problems)
+        expansion = Expansion(steps, self._actions, self.problems)
         has_become = False
         try:
             become = reduce(merge_become, self._become, None)
             of_imports = (reduce(merge_become, step.file_become, None) for step in steps)
             has_become = any(each is not None for each in (become, *of_imports))
-            tasks = expansion.expand(steps, become)
+            tasks = expansion.expand(become)
         except ConfigError as exc:
             self.problems += exc.problems
         tasks = [self._health_check(task) if task.is_health else task for task in tasks]
@@ -337,8 +343,8 @@ class _Loader:
         self.problems += reader.problems
         if errors:
             self._broken.add(self._action_stack[-1])
-        role = self._role_files.read(Path(source.file).parent, inputs)
         in_roles = is_in_roles(self._action_stack[-1], Path(source.file))
+        role = self._role_files.read(Path(source.file).parent, inputs, in_roles=in_roles)
         return ActionFile(
             steps=self._sort_steps(steps),
             inputs=inputs,

@@ -81,6 +81,7 @@ class TaskFolders(list[Path]):
 
     actions: Mapping[Path, bool] = {}  # the folder of each action, and whether it is in ``roles``
     config_files: Sequence[str] = ()  # see TaskSpec; these are absolute
+    hosts_file = ""  # likewise
 
     def has_namesake(self, name: str) -> bool:
         """Return whether an action has ``name`` in its ``templates`` or ``files``."""
@@ -89,15 +90,25 @@ class TaskFolders(list[Path]):
 
 
 class Role(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """The variables in an action's ``defaults`` and ``vars`` folders, and the ``-e`` for them."""
+    """The variables in an action's ``defaults`` and ``vars`` folders, and the ``-e`` for them.
+
+    ``shared`` holds those of the playbook's other roles. Only an outermost role has them.
+    """
 
     defaults: dict[str, object] = {}
     vars: dict[str, object] = {}
     overrides: list[str] = []
+    shared: dict[str, object] = {}
 
     @property
     def names(self) -> set[str]:
+        """The names of its own variables."""
         return {*self.defaults, *self.vars}
+
+    @property
+    def layers(self) -> list[dict[str, object]]:
+        """All its variables, in increasing precedence."""
+        return [self.shared, self.defaults, self.vars]
 
 
 class Action(msgspec.Struct, frozen=True, kw_only=True):
@@ -160,8 +171,9 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     to their names. ``throttle`` limits how many targets run it at once; 0 means no limit.
 
     An ``always`` task is not skipped because of an earlier failure. ``config_files`` are those
-    files of the project's configuration that have a namesake in one of the task's actions. They
-    are relative to the project, so that they hold in a bundle too.
+    files of the project's configuration that have a namesake in one of the task's actions.
+    ``hosts_file`` is the inventory, if the task is in a role. Both are relative to the project, so
+    that they hold in a bundle too.
     """
 
     key: str
@@ -191,6 +203,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     read_only: bool = False
     always: bool = False
     config_files: list[str] | msgspec.UnsetType = msgspec.UNSET  # unset keeps it out of a bundle
+    hosts_file: str | msgspec.UnsetType = msgspec.UNSET
     action: Action | None = None
     file: Path = Path()
     line: int = 0
@@ -231,6 +244,11 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         return [self, *self.actions][-1].file
 
     @property
+    def is_in_role(self) -> bool:
+        """Whether one of the enclosing actions is in ``roles``."""
+        return any(action.in_roles for action in self.actions)
+
+    @property
     def tolerates_failure(self) -> bool:
         """Whether the task or an enclosing action has ``ignore_errors``."""
         return self.ignore_errors or any(action.ignore_errors for action in self.actions)
@@ -247,9 +265,9 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         root, which was the working directory of Preflight 1.0.
 
         An action also has ``files``, and ``templates`` if the task renders its source and copies
-        none. For an action in ``roles``, they follow its own directory, as a file of the project
-        must not take the place of a role's. For other actions they come last, so that every name
-        leads to the same file as in 0.6.0, which searched neither them nor ``roles``.
+        none. As in Ansible, those of a role in ``roles`` come before its own directory, and the
+        playbook that uses a role has them too. For other actions they come last, so that every
+        name leads to the same file as in 0.6.0, which searched neither them nor ``roles``.
         """
         files = tuple(step.file for step in (self, *self.actions))
         in_roles = tuple(action.in_roles is True for action in self.actions)
@@ -261,6 +279,8 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         if self.config_files:
             project = project_of(playbook.parent)
             folders.config_files = [os.path.abspath(project / name) for name in self.config_files]
+        if self.hosts_file:
+            folders.hosts_file = os.path.abspath(project_of(playbook.parent) / self.hosts_file)
         return folders
 
     def problem(self, message: str) -> Problem:
@@ -292,12 +312,17 @@ def _source_folders(
     first: list[Path] = []
     last: list[Path] = []
     for file, is_role in zip(files, in_roles, strict=False):
-        if file.name:
+        if not file.name:
+            continue
+        subfolders = [file.parent / name for name in names]
+        if is_role:
+            first += [subfolders[0], file.parent, *subfolders[1:]]
+        else:
             first.append(file.parent)
-            if not is_builtin_action(file.parent):
-                (first if is_role else last).extend(file.parent / name for name in names)
-    first += [file.parent for file in files[-1:] if file.name]
-    return tuple(dict.fromkeys([*first, playbook.parent, project_of(playbook.parent), *last]))
+            last += [] if is_builtin_action(file.parent) else subfolders
+    for folder in [*(file.parent for file in files[-1:] if file.name), playbook.parent]:
+        first += [folder / names[0], folder] if any(in_roles) else [folder]
+    return tuple(dict.fromkeys([*first, project_of(playbook.parent), *last]))
 
 
 @lru_cache(maxsize=256)
@@ -311,7 +336,7 @@ def folders_for(name: str, folders: Sequence[Path]) -> Sequence[Path]:
 
     Such a match may be the inventory, with its passwords. A name in the ``templates`` of a role
     never means a file of the project. A name in the ``templates`` or ``files`` of any action never
-    means the project's inventory or configuration; for other files, the order of 0.6.0 holds.
+    means the project's inventory or configuration. In a role, no bare name means the inventory.
     """
     if not isinstance(folders, TaskFolders) or not folders.actions:
         return folders
@@ -322,15 +347,20 @@ def folders_for(name: str, folders: Sequence[Path]) -> Sequence[Path]:
     if any(packed.exists(role / "templates" / name) for role in roles):
         own = {action / each for action in folders.actions for each in ("", *ROLE_FOLDERS)}
         return [folder for folder in folders if folder in own or is_builtin_action(folder)]
+    avoided = [folders.hosts_file] if len(Path(name).parts) == 1 else []
     if folders.config_files and folders.has_namesake(name):
-        config_files = folders.config_files
-        return [each for each in folders if os.path.abspath(each / name) not in config_files]
-    return folders
+        avoided += folders.config_files
+    return [each for each in folders if os.path.abspath(each / name) not in avoided]
+
+
+def is_role_folder(folder: Path, folders: Sequence[Path]) -> bool:
+    """Return whether one of a task's ``folders`` is the ``files`` or ``templates`` of another."""
+    return folder.name in ROLE_FOLDERS and folder.parent in folders
 
 
 def without_role_folders(folders: Sequence[Path]) -> Sequence[Path]:
     """Return a task's folders without the ``files`` and ``templates`` that are searched last."""
-    while folders[-1].name in ROLE_FOLDERS and folders[-1].parent in folders:
+    while is_role_folder(folders[-1], folders):
         folders = folders[:-1]
     return folders
 

@@ -1,7 +1,7 @@
 """Read the ``defaults`` and ``vars`` folders beside an ``action.yml``, as Ansible reads a role's.
 
 An older action may keep something else under these names. So a file that does not hold variables
-is left out with a warning, and is no error.
+is left out with a warning, which a project from ``init`` makes an error.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ def is_in_roles(ref: str, file: Path) -> bool:
     return file.parent.parts[-len(names) :] == names
 
 
-class _RoleBuilder(AnsibleBuilder):
+class _ActionBuilder(AnsibleBuilder):
     last_key_wins = True
 
     def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
@@ -38,6 +38,17 @@ class _RoleBuilder(AnsibleBuilder):
         value = super().value_of(node, path)
         if isinstance(value, str) and node.tag != "!unsafe" and "%}" in value.partition("{%")[2]:
             return WITH_TAGS + value
+        return value
+
+
+class _RoleBuilder(_ActionBuilder):
+    def value_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
+        """Keep the backslashes inside ``{{ }}``, which Ansible does not read as escapes."""
+        value = super().value_of(node, path)
+        if isinstance(value, str) and "\\" in value.partition("{{")[2]:
+            from preflight.project.templating.like_ansible import with_literal_backslashes  # slow
+
+            return with_literal_backslashes(value)
         return value
 
 
@@ -49,20 +60,21 @@ class RoleFiles:
         self.default_sources: list[Source] = []  # those of them that are in ``defaults``
         self.warnings: list[NamedWarning] = []
 
-    def read(self, action_folder: Path, inputs: Iterable[str]) -> Role | None:
+    def read(self, action_folder: Path, inputs: Iterable[str], *, in_roles: bool) -> Role | None:
         """Return the variables of the action in a folder, or ``None`` if it has none."""
-        defaults = self._variables(action_folder / "defaults")
-        variables = self._variables(action_folder / "vars")
+        builder = _RoleBuilder if in_roles else _ActionBuilder
+        defaults = self._variables(action_folder / "defaults", builder)
+        variables = self._variables(action_folder / "vars", builder)
         for name in inputs:  # an input takes the target's variable, whatever the folders hold
             if name in variables:
                 defaults[name] = variables.pop(name)
         return Role(defaults=defaults, vars=variables) if defaults or variables else None
 
-    def _variables(self, folder: Path) -> dict[str, object]:
+    def _variables(self, folder: Path, builder: type[_ActionBuilder]) -> dict[str, object]:
         main = next((folder / name for name in _NAMES if os.path.exists(folder / name)), None)
         if main is None:
             return {}
-        files = VariableFiles(folder, _RoleBuilder)
+        files = VariableFiles(folder, builder)
         variables: dict[str, object] = {}
         for layer in files.layers(main):
             for name, value in layer.values.items():

@@ -2,10 +2,11 @@
 
 As in Ansible, the later of these wins, and replaces a map as a whole:
 
-1. the ``defaults`` of the enclosing actions, outermost first;
-2. the target's variables, which include those of the playbook;
-3. the ``vars`` of the enclosing actions, outermost first;
-4. ``-e``.
+1. in ``roles``, the variables of the playbook's other roles, which ``other_roles.py`` collects;
+2. the ``defaults`` of the enclosing actions, outermost first;
+3. the target's variables, which include those of the playbook;
+4. the ``vars`` of the enclosing actions, outermost first;
+5. ``-e``.
 
 Inputs and registered results shadow them all, which is the renderer's job.
 """
@@ -24,10 +25,15 @@ from preflight.project.variables import merge_into, parse_override
 
 
 class Visible(NamedTuple):
-    """The unrendered variables inside an action, and the names whose values come from a role."""
+    """The unrendered variables inside an action, and the names whose values come from a role.
+
+    ``shared`` are those of ``from_roles`` that only another role defines. An action outside
+    ``roles`` reads them only through the variables of the role that calls it.
+    """
 
     vars: dict[str, object]
     from_roles: frozenset[str] = frozenset()
+    shared: frozenset[str] = frozenset()
 
 
 def roles_around(action: Action | None) -> list[Role]:
@@ -54,7 +60,11 @@ def visible_in(action: Action | None, variables: dict[str, object]) -> Visible:
     }
     own |= fixed
     own = _overridden(own, [text for text in overrides if _name(text) in own])
-    return Visible(variables | own, frozenset(own))
+    visible = variables | own
+    shared = {
+        name: value for role in roles for name, value in role.shared.items() if name not in visible
+    }
+    return Visible(visible | shared, frozenset([*own, *shared]), frozenset(shared))
 
 
 def every_value(variables: dict[str, object], tasks: Iterable[TaskSpec]) -> dict[str, object]:
@@ -64,7 +74,7 @@ def every_value(variables: dict[str, object], tasks: Iterable[TaskSpec]) -> dict
     """
     values: dict[str, list[object]] = {}
     for role in {id(role): role for task in tasks for role in roles_around(task.action)}.values():
-        for name, value in (*role.defaults.items(), *role.vars.items()):
+        for name, value in (item for layer in role.layers for item in layer.items()):
             values.setdefault(name, [variables.get(name)]).append(value)
     return variables | values if values else variables
 
@@ -96,6 +106,7 @@ def with_only(names: Iterable[str], tasks: Sequence[TaskSpec]) -> list[TaskSpec]
             defaults={name: value for name, value in role.defaults.items() if name in kept},
             vars={name: value for name, value in role.vars.items() if name in kept},
             overrides=[text for text in role.overrides if _name(text) in kept],
+            shared={name: value for name, value in role.shared.items() if name in kept},
         )
 
     return _replace_roles(tasks, trimmed)

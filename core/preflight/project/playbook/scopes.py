@@ -41,10 +41,10 @@ class Scopes:
                 outer, inputs=action.inputs, outer=outer, in_roles=action.in_roles is True
             )
             if action.role:
-                variables, own = visible_in(action, self._root.vars)
+                variables, from_roles, shared = visible_in(action, self._root.vars)
                 names = {name for role in roles_around(action) for name in role.names}
-                role = RoleNames(own, frozenset(names))
-                inner = msgspec.structs.replace(inner, vars=variables, role=role)
+                role = RoleNames(from_roles - shared, frozenset(names))
+                inner = msgspec.structs.replace(inner, vars=variables, role=role, shared=shared)
             elif outer.role:
                 inner = msgspec.structs.replace(inner, role=None)
             self._inner[action.key] = inner

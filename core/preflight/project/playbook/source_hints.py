@@ -6,7 +6,12 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from preflight.project.playbook.model import ROLE_FOLDERS, bundled_name
+from preflight.project.playbook.model import (
+    TaskFolders,
+    bundled_name,
+    is_role_folder,
+    users_folder,
+)
 
 
 def missing_source_hint(module: str, param: str, name: str, folders: Sequence[Path]) -> str:
@@ -17,7 +22,11 @@ def missing_source_hint(module: str, param: str, name: str, folders: Sequence[Pa
             fix = f"write content_template instead of src, or `src: templates/{name}` to copy it"
             return f"{cause}: {fix} as it is"
         return f"{cause}: write templates/{name} to use it as it is"
-    searched = [str(folder) for folder in _role_folders(name, folders) if os.path.isdir(folder)]
+    if isinstance(folders, TaskFolders) and name == os.path.basename(folders.hosts_file):
+        path = Path(os.path.relpath(folders.hosts_file, next(iter(folders.actions)))).as_posix()
+        return f"; in a role, this name does not mean the inventory: if you mean that, write {path}"
+    others = (each for each in _role_folders(name, folders) if each != users_folder(folders))
+    searched = [str(folder) for folder in others if os.path.isdir(folder)]
     return f"; it is not in {' or '.join(searched)} either" if searched else ""
 
 
@@ -30,4 +39,4 @@ def is_only_in_templates(name: str, folders: Sequence[Path]) -> bool:
 def _role_folders(name: str, folders: Sequence[Path]) -> list[Path]:
     if bundled_name(name):  # an absolute path is not searched for
         return []
-    return [each for each in folders[1:] if each.name in ROLE_FOLDERS and each.parent in folders]
+    return [each for each in folders if is_role_folder(each, folders)]

@@ -7,11 +7,12 @@ follow Ansible's rule. Other templates cannot, because they must keep the bytes 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial, wraps
 from itertools import chain, islice
 from typing import cast
 
-from jinja2 import Environment, pass_context
+from jinja2 import Environment, TemplateSyntaxError, pass_context
 from jinja2.nodes import EvalContext
 from jinja2.runtime import Context, Undefined
 
@@ -67,6 +68,26 @@ def with_final_newlines(result: object, source: str, newline: str = "\n") -> obj
     if not isinstance(result, str):
         return result
     return result + newline * (_final_newlines(source) - _final_newlines(result))
+
+
+def with_literal_backslashes(text: str) -> str:
+    """Return a variable's template with the backslashes in the strings of ``{{ }}`` escaped.
+
+    Ansible takes those literally, but not the ones in a tag such as ``{% set %}``.
+    """
+    pieces: list[str] = []
+    end, in_expression = 0, False
+    with suppress(TemplateSyntaxError):  # reported where the variable is used
+        for _, kind, token in Environment().lex(text):
+            start = text.find(token, end)
+            if start < 0:  # the lexer has changed its line endings
+                continue
+            if kind in ("variable_begin", "variable_end"):
+                in_expression = kind == "variable_begin"
+            is_literal = in_expression and kind == "string" and "\\" in token
+            pieces += [text[end:start], repr(token[1:-1]) if is_literal else token]
+            end = start + len(token)
+    return "".join(pieces) + text[end:]
 
 
 def _final_newlines(text: str) -> int:

@@ -70,8 +70,9 @@ class Renderer:
     def __init__(self, scope: Scope, *, like_ansible: bool = False) -> None:
         self._like_ansible = like_ansible
         self._own_vars: Names = self._vars(scope)
+        self._visible_vars = self._with_shared(scope) if scope.in_roles else self._own_vars
         self.names: dict[str, object] = {
-            "vars": WithAnsibleNames(self._own_vars, scope),
+            "vars": WithAnsibleNames(self._visible_vars, scope),
             "facts": LazyMap(scope.facts, "facts"),
             "env": LazyMap(scope.env, "env"),
             "target": LazyMap(scope.target, "target"),
@@ -114,7 +115,7 @@ class Renderer:
     def close(self) -> None:
         """Release the names, which refer back to this renderer, without the garbage collector."""
         self.names.clear()
-        self._own_vars = {}
+        self._own_vars = self._visible_vars = {}
 
     def _vars(self, scope: Scope) -> Names:
         if scope.outer is None:
@@ -127,7 +128,22 @@ class Renderer:
         around = outer._own_vars
         if scope.role:
             around = self._with_role(scope, scope.role, around)
+        elif scope.results and scope.in_roles and scope.outer.in_roles:
+            # The calling role renders its variables, and needs the results of this part for that.
+            caller = replace(scope.outer, results=scope.outer.results | scope.results)
+            around = Renderer(caller, like_ansible=self._like_ansible)._own_vars
         return ActionVars(inputs, given, defaults, around, scope.results)
+
+    def _with_shared(self, scope: Scope) -> Names:
+        """Return a role's variables, and behind them those that only other roles define.
+
+        A called action builds on ``_own_vars``, so it does not inherit the latter.
+        """
+        if not scope.shared:
+            return self._own_vars
+        own, shared = self._own_vars, LazyMap(scope.vars, "vars", VarResolver(self._var))
+        names = dict.fromkeys([*own, *scope.vars])
+        return RoutedVars(names, lambda name: own if name in own else shared)
 
     def _with_role(self, scope: Scope, role: RoleNames, outer: Names) -> Names:
         """Return the caller's variables, ``outer``, together with those of the roles.
@@ -140,20 +156,23 @@ class Renderer:
         for caller in callers:
             shadowed.update(caller.inputs.given, caller.inputs.defaults, caller.results)
         passed = (name for name in role.defined if name in shadowed or name in scope.inputs.given)
-        inside = role.own.union(passed)
+        inside = role.own.union(passed, scope.shared if scope.in_roles else ())
 
         outside = Renderer(replace(root, vars=scope.vars), like_ansible=self._like_ansible)
         of_target = outside._own_vars
-        routed = RoutedVars(of_target, lambda name: self._own_vars if name in inside else of_target)
+        routed = RoutedVars(
+            of_target, lambda name: self._visible_vars if name in inside else of_target
+        )
         outside.names["vars"] = WithAnsibleNames(routed, scope)
         of_roles = LazyMap(scope.vars, "vars", VarResolver(self._var))
 
         def route(name: str) -> Names:
-            if name in shadowed or name not in scope.vars:
+            if name in shadowed or name in scope.shared or name not in scope.vars:
                 return outer
             return of_roles if name in role.own else of_target
 
-        return RoutedVars(dict.fromkeys([*outer, *scope.vars]), route)
+        names = (name for name in scope.vars if name not in scope.shared)
+        return RoutedVars(dict.fromkeys([*outer, *names]), route)
 
     def _var(self, text: str) -> object:
         # Variables are shared by all loop items, so they cannot use loop variables.

@@ -57,7 +57,8 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     variables) are plain data. Inside an action, ``inputs`` shadow the variables of the calling
     scope, ``outer``. Registered ``results`` are plain data too, and shadow both.
     In an action with a ``role``, ``vars`` includes the role's variables.
-    With ``in_roles``, template files render as in Ansible.
+    With ``in_roles``, template files render as in Ansible, and a template also finds the
+    ``shared`` names in ``vars``, which only other roles define.
     ``on_derived`` receives the input and output of filters that could disguise a secret.
     """
 
@@ -74,6 +75,7 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     outer: Scope | None = None
     role: RoleNames | None = None
     in_roles: bool = False
+    shared: frozenset[str] = frozenset()
 
     @property
     def root(self) -> Scope:

@@ -46,7 +46,7 @@ from preflight.run.state.digests import Digests, significant_fields
 # Labels, and the keys that differ with the playbook that imports the task.
 _EXEMPT = frozenset(
     {"key", "name", "id", "file", "line", "tags", "known", "depends_on", "on_change", "reads"}
-    | {"role"}  # the variables that a task reads of it are in their own part
+    | {"role", "hosts_file"}  # the variables and sources that they lead to have their own parts
 )
 _MAX_ITEMS = 1000  # of a loop, whose claims are recorded
 _TARGET = re.compile(r"\btarget\b")
