@@ -17,6 +17,7 @@ from preflight.bundles.reader import BundleReader
 from tests.support.command import preflight
 
 BUNDLE = Path(__file__).with_name("format-3.zip")
+WITH_ROLES = Path(__file__).parents[1] / "stored/roles_0c8820c/format-6.zip"
 
 
 def leaves(value, path=()):
@@ -26,8 +27,9 @@ def leaves(value, path=()):
     return {leaf for key, child in pairs for leaf in leaves(child, (*path, key))}
 
 
-def test_every_stored_field_is_still_read():
-    with BundleReader(BUNDLE) as bundle:
+@pytest.mark.parametrize("path", [BUNDLE, WITH_ROLES], ids=lambda path: path.stem)
+def test_every_stored_field_is_still_read(path):
+    with BundleReader(path) as bundle:
         stored = bundle.read("plan.json")
         assert encode_manifest(bundle.manifest) == bundle.signed
     rewritten = encode_plan(decode_plan(stored))

@@ -1,0 +1,2 @@
+greeting: welcome
+colour: grey

@@ -1,0 +1,2 @@
+colour: green
+banner: "{{ greeting }} in {{ colour }}"

@@ -1,0 +1,4 @@
+page: start
+volume: 5
+colour: blue
+languages: [de, en]
