@@ -1,0 +1,5 @@
+project: museum
+inventory:
+  hosts:
+    - {name: hall, transport: local}
+    - {name: lab, transport: local}

@@ -1,0 +1,79 @@
+"""The records and the notes of two unfinished applies of release 0.7.0 still guide the next one.
+
+Commit 0c8820c wrote ``records`` (its ``.preflight``) and ``notes`` in a copy of ``project``. Only
+the paths of the project, the home and the program were replaced. Never regenerate them.
+
+- The run ``failed`` of ``restart.yml`` changed a, and failed before its handler.
+- The rollout ``halted`` of ``site.yml`` had ``-t b,c``. It broke b, and left c untouched.
+"""
+
+import json
+import shutil
+import socket
+from pathlib import Path
+
+import pytest
+
+from tests.support.folders import write_tree
+from tests.support.site import Site
+
+STORED = Path(__file__).with_name("rollout_0c8820c")
+NOTES = "home/.local/state/preflight-tui/notes"
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = Site(tmp_path)
+    shutil.copytree(STORED / "project", tmp_path, dirs_exist_ok=True)
+    write_tree(tmp_path, {"b": b"bad", "volume": b"5"})
+    return site
+
+
+def restore(site, part):
+    """Give the site the ``records`` of the checkout, or the ``notes`` of its targets."""
+    if part == "notes":
+        shutil.copytree(STORED / part, site.folder / NOTES)
+        return
+    records = shutil.copytree(STORED / part, site.folder / ".preflight")
+    for file in records.glob("runs/*/*"):
+        file.write_text(file.read_text().replace("FOLDER", str(site.folder)))
+
+
+def test_records_are_listed_and_replayed(site):
+    restore(site, "records")
+    listed = json.loads(site.run("runs", "--output", "json"))
+    assert [(run["run"], run["exit"]) for run in listed] == [("halted", 1), ("failed", 1)]
+    assert "halted  in wave 1: b is unhealthy" in site.run("replay", "halted", code=1)
+
+
+def test_failed_run_is_retried_from_the_task_that_failed(site):
+    restore(site, "records")
+    write_tree(site.folder, {"mended": b"", "volume": b"edited since"})
+    site.run("retry", "failed")
+    assert (site.read("volume"), site.read("restarted")) == ("edited since", "")
+
+
+@pytest.mark.parametrize("part", ["records", "notes"])
+def test_due_handler_runs(site, part):
+    restore(site, part)
+    site.write("mended", "")
+    site.run("apply", "restart.yml")
+    assert site.read("restarted") == ""
+
+
+@pytest.mark.parametrize("part", ["records", "notes"])
+def test_fix_goes_to_the_broken_target_first(site, part):
+    restore(site, part)
+    site.edit("site.yml", "content: bad", "content: good")
+    assert "wave 1 starts: b\n" in site.apply()
+    assert [site.read(name) for name in "abc"] == ["good"] * 3
+
+
+def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site):
+    restore(site, "notes")
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        off = f"b, transport: ssh, address: 127.0.0.1, port: {closed.getsockname()[1]}"
+        site.edit("preflight.yml", "b, transport: local", off)
+        assert "b failed after the change 'Write'" in site.apply(code=1)
+    assert (site.read("a"), site.read("c")) == (None, None)
