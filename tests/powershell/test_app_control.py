@@ -8,6 +8,7 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
+from pathlib import Path
 
 import pytest
 
@@ -20,6 +21,8 @@ from tests.support.windows.apps import ACTION, ACTIONS
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import write_project
 from tests.support.wsman.server import wsman
+
+STORED = Path(__file__).parents[1] / "e2e/stored"
 
 # Stand-ins for the module NetSecurity. Any other of its commands, such as a new rule, would fail.
 FIREWALL = r"""
@@ -177,6 +180,23 @@ def test_start_replaces_a_launcher_of_release_0_5(pwsh, tmp_path):
     assert output.result().startswith("show has been running")
     assert output.result().endswith("show is started\n")
     assert ((app / "settings.json").read_bytes(), (app / "held").exists()) == (settings, False)
+
+
+def test_status_of_a_launcher_of_release_0_7_is_read(pwsh, tmp_path):
+    """Commit 0c8820c wrote it in Wine. The app crashed at 308 s, and started again at 309 s."""
+    script = tmp_path / "preflight-app.ps1"
+    clock = "function Get-Clock {"
+    script.write_text(script.read_text().replace(clock, f"{clock} return 409"))
+    app = add_app(tmp_path / "show")
+    write_tree(tmp_path, {"changed": b"first-apply"})
+    with launcher(app, ""):
+        shutil.copy(STORED / "app_status_0c8820c/status", app / "log")
+        output = pwsh("app status --json; Set-Content changed next-apply; app health show")
+    as_json, after_a_change = output.splitlines()
+    (row,) = json.loads(as_json)
+    assert (row["state"], row["uptime_s"], row["crashes"]) == ("unhealthy", 100, 1)
+    assert (row["last_crash_s_ago"], row["last_crash_cause"]) == (101, "exit code 7")
+    assert after_a_change.startswith("show has been running")
 
 
 def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
