@@ -70,8 +70,8 @@ class Dependencies:
     ``files`` are named by a relative path and keep their position in the bundle. ``external`` maps
     bundled names to the files that are named by an absolute path. ``templates`` holds the text of
     the files that are rendered. ``selections`` pairs each source with the patterns that it is
-    bundled without. Plugins run in ``start``, with ``configs``. Raises :class:`ConfigError` if a
-    needed file cannot be bundled.
+    bundled without. Plugins run in ``plugin_folder``, with ``configs``, and their sources are
+    looked up in ``start`` last. Raises :class:`ConfigError` if a needed file cannot be bundled.
     """
 
     def __init__(
@@ -82,6 +82,7 @@ class Dependencies:
         sources: Mapping[str, SourceParams],
         secret_names: Collection[str],
         start: Path,
+        plugin_folder: Path,
         configs: Mapping[str, Mapping[str, object]] | None = None,
     ) -> None:
         self._configs = configs or {}
@@ -97,6 +98,7 @@ class Dependencies:
         self.warnings: list[NamedWarning] = []
         self._playbook = playbook
         self._start = start
+        self._plugin_folder = plugin_folder
         self._secret_names = secret_names
         target = replace(plan.host, transport="local").names()
         platform = {"family": machine.os}
@@ -199,7 +201,7 @@ class Dependencies:
         if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
         if not gets_full_path:  # the plugin may open it by the name as written
-            paths.add(_absolute(name, [self._start]))
+            paths.add(_absolute(name, [self._plugin_folder]))
         is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
         if is_path or not DESTINATION_PARAM.search(keys[-1]):
             for path in filter(packed.exists if is_path else packed.isfile, paths):

@@ -40,8 +40,9 @@ class BundledFolders(NamedTuple):
             for name, params in sources.items()
         }
         machine, playbook = bundle.manifest.target, bundle.playbook.path
+        plan = replace(plan, tasks=tasks, health=[])
         found = Dependencies(
-            replace(plan, tasks=tasks, health=[]), machine, playbook, unlisted, (), bundle.start
+            plan, machine, playbook, unlisted, (), bundle.start, bundle.plugin_folder
         )
         return cls(bundle.content, frozenset(found.selections))
 

@@ -18,7 +18,8 @@ FILES_DIR = "files"
 class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The stored plan. Its field names, and those of the nested structs, are a file format.
 
-    ``playbook`` and ``start``, the working directory of plugins, are relative to :data:`FILES_DIR`.
+    ``playbook``, ``start`` and ``plugin_folder`` are relative to :data:`FILES_DIR`. ``start`` is
+    where ``stage`` was started. Plugins run there unless ``plugin_folder`` names another folder.
     ``facts`` holds the commands of custom facts.
     """
 
@@ -35,6 +36,7 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     groups: list[str] = []
     health: list[TaskSpec] = []
     warnings: dict[str, Level] = {}
+    plugin_folder: str = ""
 
 
 def encode_plan(plan: BundledPlan) -> bytes:

@@ -140,7 +140,8 @@ async def stage_plugin(
         has_packages=has_packages,
         python=compiled_for,
     )
-    copy = as_bundled(DiscoveredPlugin(name=plugin.name, path=path, source=""), module, Path.cwd())
+    copy = DiscoveredPlugin(name=plugin.name, path=path, source="", folder=plugin.folder)
+    copy = as_bundled(copy, module, Path.cwd())
     is_foreign = machine.platform != this_machine().platform
     if is_foreign and (binary.os or is_compiled):
         obstacle = "it is built for that platform"

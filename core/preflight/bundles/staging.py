@@ -83,17 +83,22 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     tasks = [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))
+    if config.plugins.keys() & modules:
+        start, plugin_folder = Path.cwd(), project_of(playbook.parent)
+    else:
+        start = plugin_folder = playbook.parent
     dependencies = Dependencies(
         plan,
         machine,
         playbook,
         config.sources,
         config.vault.entries,
-        Path.cwd(),
+        start,
+        plugin_folder,
         config.playbook.plugins,
     )
-    start = Path.cwd() if config.plugins.keys() & modules else playbook.parent
-    directories = [playbook.parent, start, *(file.parent for file in dependencies.files)]
+    directories = [playbook.parent, start, plugin_folder]
+    directories += (file.parent for file in dependencies.files)
     layout = Layout(tasks, config.project.folder, directories)
     configs = {name: value for name, value in config.playbook.plugins.items() if name in modules}
     texts = list(_templates(tasks, configs, dependencies))
@@ -106,6 +111,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         name=config.playbook.name,
         playbook=layout.name(playbook).as_posix(),
         start=layout.name(start).as_posix(),
+        plugin_folder="" if plugin_folder == start else layout.name(plugin_folder).as_posix(),
         vars=_variables(plan, [*texts, *map(Text, texts_in(in_roles))]),
         tasks=[task for task in relocated if not task.is_health],
         health=[task for task in relocated if task.is_health],

@@ -36,7 +36,8 @@ class UnpackedBundle(msgspec.Struct, frozen=True, kw_only=True):
     """A bundle unpacked into ``content``, a directory private to this process.
 
     Read source files through :mod:`preflight.system.packed`, as some remain in the zip.
-    Plugins are in ``plugins`` and run in ``start``. ``digest`` identifies the bundle's content.
+    Plugins are in ``plugins``, run in ``plugin_folder``, and have their sources looked up in
+    ``start`` last. ``digest`` identifies the bundle's content.
     """
 
     content: Path
@@ -45,6 +46,7 @@ class UnpackedBundle(msgspec.Struct, frozen=True, kw_only=True):
     playbook: Playbook
     project: Project
     plugins: Path
+    plugin_folder: Path
     start: Path
 
 
@@ -81,8 +83,8 @@ def open_bundle(
             shutil.rmtree(content, ignore_errors=True)
             raise
     files = content / FILES_DIR
-    start = files / plan.start
-    start.mkdir(parents=True, exist_ok=True)
+    plugin_folder = files / (plan.plugin_folder or plan.start)
+    plugin_folder.mkdir(parents=True, exist_ok=True)
     target = manifest.target
     host = Host(name=target.name, address=target.address, transport="local", groups=plan.groups)
     if is_legacy:  # in 1.0, the templates of a bundle name the machine that applies it
@@ -113,7 +115,8 @@ def open_bundle(
             secrets=SecretsConfig(entries=secrets),
         ),
         plugins=content / "plugins",
-        start=start,
+        plugin_folder=plugin_folder,
+        start=files / plan.start,
     )
 
 

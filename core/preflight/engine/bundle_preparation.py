@@ -103,7 +103,7 @@ def _bundled_plugins(bundle: UnpackedBundle) -> Discovery:
     plugins = [as_bundled(plugin, modules.get(plugin.name), bundle.start) for plugin in found]
     if problems := [Problem(plugin.problem) for plugin in plugins if plugin.problem]:
         raise ConfigError(problems)
-    return replace(discovery, plugins=plugins)
+    return replace(discovery, plugins=plugins).running_in(bundle.plugin_folder)
 
 
 def _stop_at_reboots(playbook: Playbook) -> Playbook:

@@ -55,6 +55,7 @@ from preflight.project.inventory.loader import (
 from preflight.project.parsing.source import pause_collector
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.playbook.model import Playbook
+from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.project.playbook.roles import with_overrides
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.rollout import RolloutOptions
@@ -354,6 +355,8 @@ def try_prepare(
         discovery = search_plugins(request.plugins, project_or_empty)
     pinned = _attempt(problems, lambda: pin(discovery, read_pins(project_or_empty.folder)))
     discovery = pinned or discovery
+    if is_command_line(folder):
+        discovery = discovery.running_in(Path.cwd())
 
     hosts: list[Host] = []
     if project is not None:

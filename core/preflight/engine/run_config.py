@@ -215,10 +215,10 @@ def module_inputs(
     plugin = discovery.get(name)
     if plugin is None:
         return ModuleInputs()
-    working_dir = Path(plugin.start or "").absolute()
     return ModuleInputs(
         executable=plugin.path,
-        working_dir=working_dir,
+        working_dir=plugin.folder,
+        start=Path(plugin.start or "").absolute(),
         config=configs.get(name, {}),
         own_digests=partial(own_digests, plugin.path),
         effects=plugin_effects,

@@ -48,10 +48,10 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     """A plugin executable. ``problem`` explains why it is unusable and how to fix that.
 
     ``pin`` is the required SHA-256, or empty if unpinned, and ``pinned_files`` has the paths and
-    digests of its own files. ``start`` is its working directory, which defaults to the engine's.
-    ``ref`` is its Git reference, if it has one. ``builds`` are its files
-    in the folders of single platforms. ``launcher`` is the command that runs the file, if that
-    does not run by itself. ``source_folder`` replaces ``start`` for a task whose sources are there.
+    digests of its own files. ``folder`` is the working directory of its process. ``start`` is set
+    only in a bundle, and stands for the folder in which that was staged. ``ref`` is its Git
+    reference, if it has one. ``builds`` are its files in the folders of single platforms.
+    ``launcher`` is the command that runs the file, if that does not run by itself.
     """
 
     name: str
@@ -61,16 +61,11 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     world_writable: bool = False
     pin: str = ""
     pinned_files: tuple[tuple[str, str], ...] = ()
+    folder: Path = Path()
     start: str | None = None
     ref: str = ""
     builds: tuple[DiscoveredPlugin, ...] = ()
     launcher: tuple[str, ...] = ()
-    source_folder: str | None = None
-
-    @property
-    def runs_in(self) -> Path:
-        """The working directory of its process."""
-        return Path(self.source_folder or self.start or "")
 
     @property
     def is_unfetched(self) -> bool:
@@ -108,6 +103,11 @@ class Discovery(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def names(self) -> frozenset[str]:
         return frozenset(plugin.name for plugin in self.plugins)
+
+    def running_in(self, folder: Path) -> Discovery:
+        """Return the same plugins, with ``folder`` as their working directory."""
+        plugins = [msgspec.structs.replace(plugin, folder=folder) for plugin in self.plugins]
+        return msgspec.structs.replace(self, plugins=plugins)
 
     def get(self, name: str) -> DiscoveredPlugin | None:
         """Return the first plugin with this name, if any."""

@@ -56,7 +56,7 @@ class FileRules:
 
     def __init__(self) -> None:
         self.is_bundled = False
-        self._working_dir = Path()
+        self._start = Path()
         self._params: Args | None = None  # None if the plugin has no schema
         self._show_diff: dict[int, bool] = {}  # by item, like the next
         self._modes: dict[int, str] = {}
@@ -79,14 +79,14 @@ class FileRules:
     ) -> dict[str, object]:
         """Note an item's params, and return them with the sources that they name looked up."""
         self.is_bundled = plugin.start is not None  # only a bundle sets one
-        self._working_dir = Path(plugin.start or "")
+        self._start = Path(plugin.start or "")
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
             self._show_diff[index] = show_diff
         if (mode := known_mode(args.get("mode"))) is not None:
             self._modes[index] = f"{mode:04o}"
         return self._lookup(ctx).with_full_paths(
-            args, schema, plugin.runs_in, partial(self.warn, ctx=ctx)
+            args, schema, plugin.folder, partial(self.warn, ctx=ctx)
         )
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
@@ -103,7 +103,7 @@ class FileRules:
         return failure
 
     def _lookup(self, ctx: TaskContext) -> SourceLookup:
-        return SourceLookup(ctx.source_folders or [ctx.folder], self._working_dir)
+        return SourceLookup(ctx.source_folders or [ctx.folder], self._start)
 
     def warn(self, warning: NamedWarning, ctx: TaskContext) -> None:
         """Warn once, although the check and the apply both meet the cause."""

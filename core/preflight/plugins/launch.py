@@ -56,7 +56,7 @@ class PluginProcess:
             self.process = Process(
                 self.executable.argv,
                 env=environment_of(plugin, settings.keep_from_plugins),
-                cwd=plugin.source_folder or plugin.start,
+                cwd=str(plugin.folder),
             )
         except OSError as exc:
             self.executable.close()

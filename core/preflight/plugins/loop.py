@@ -43,7 +43,7 @@ Batching = Literal["none", "recheck", "together"]
 class BatchCalls(Protocol):
     """The calls that a loop is made of; see :class:`~preflight.plugins.module.PluginModule`."""
 
-    async def batching(self, first: Item, ctx: TaskContext) -> Batching: ...
+    async def batching(self, ctx: TaskContext) -> Batching: ...
 
     async def run_batch(
         self,
@@ -89,7 +89,7 @@ class PluginLoop:
         """Bring the items in order. Those in ``due`` are known to need a change right now."""
         try:
             while items:
-                batching = await self._plugin.batching(items[0], self._ctx)
+                batching = await self._plugin.batching(self._ctx)
                 if batching == "recheck" and not due:
                     left = await self._delegate(items)
                     if len(left) < len(items):

@@ -85,11 +85,10 @@ class PluginModule:
     ) -> None:
         await PluginLoop(self, ctx, report, options).apply(items, due)
 
-    async def batching(self, first: Item, ctx: TaskContext) -> Batching:
+    async def batching(self, ctx: TaskContext) -> Batching:
         """Return how the plugin takes the changes of a loop."""
-        plugin = self._pool.placed(self._plugin, [first.args], ctx)
         try:
-            session = await self._pool.session(plugin, ctx)
+            session = await self._pool.session(self._plugin, ctx)
         except PreflightError:  # each item's call reports it
             return "none"
         if not session.supports_batches:
@@ -145,18 +144,17 @@ class PluginModule:
         flags: Sequence[str] = (),
     ) -> list[Item]:
         """Send batches for as long as that works. Return the items that have no result."""
-        plugin = self._pool.placed(self._plugin, [item.args for item in items], ctx)
-        session = await self._pool.session(plugin, ctx)
+        session = await self._pool.session(self._plugin, ctx)
         valid = self._valid_items(session, items, report)
         remaining = {item.index: item for item in valid}
         if session.supports_batches:
             limit = session.connection.peer.machine.peer_limit
-            merged = [_as_sent(item, plugin, session, ctx) for item in valid]
+            merged = [_as_sent(item, self._plugin, session, ctx) for item in valid]
             for batch in split_batches(
                 merged, shared=shared, concurrency=concurrency, limit_bytes=limit, flags=flags
             ):
                 async with with_file_rules(report, ctx) as on_result:
-                    await self._send_batch(plugin, method, batch, ctx, on_result)
+                    await self._send_batch(method, batch, ctx, on_result)
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
                 if batch.pending or batch.has_stopped:
@@ -176,12 +174,7 @@ class PluginModule:
         return valid
 
     async def _send_batch(
-        self,
-        plugin: DiscoveredPlugin,
-        method: str,
-        batch: Batch,
-        ctx: TaskContext,
-        report: OnItemResult,
+        self, method: str, batch: Batch, ctx: TaskContext, report: OnItemResult
     ) -> None:
         """Send one batch. The caller runs any items that remain pending one by one.
 
@@ -191,7 +184,7 @@ class PluginModule:
         """
         name = f"{method}_batch"
         try:
-            session = await self._pool.session(plugin, ctx)
+            session = await self._pool.session(self._plugin, ctx)
             warn = session.connection.warnings.warn
             on_results = partial(
                 batch.report_results,

@@ -5,16 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence, Set
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING
 
 import msgspec
-from msgspec.structs import replace
 
-from preflight.errors import PluginError, PreflightError, Reason
+from preflight.errors import PluginError, Reason
 from preflight.events import Event, PluginFailed, PluginWarning
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import Device, FolderTarget
@@ -23,7 +21,7 @@ from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
-from preflight.project.playbook.plugin_sources import SourceLookup, leads_to
+from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 from preflight.warnings import Warn
@@ -63,8 +61,7 @@ class PluginPool:
         self._prestarter = prestarter or Prestarter(settings)
         self._schemas: dict[tuple[str, str], Schema | None] = {}
         self._locks = defaultdict[str, asyncio.Lock](asyncio.Lock)
-        self._sessions: dict[tuple[str, str | None], Session] = {}  # by name and source folder
-        self._config_sources: dict[str, set[tuple[str, Path]]] = {}
+        self._sessions: dict[str, Session] = {}
         self._crashes = Counter[str]()
         self._failed: dict[str, PluginError] = {}
         self._group = asyncio.TaskGroup()
@@ -87,7 +84,7 @@ class PluginPool:
 
     async def close(self) -> None:
         """Stop all processes concurrently."""
-        await self._close({name for name, _ in self._sessions})
+        await self._close(set(self._sessions))
 
     async def stop(self, names: Set[str]) -> None:
         """Stop the processes of these plugins, even if the caller is cancelled meanwhile."""
@@ -95,31 +92,8 @@ class PluginPool:
 
     async def _close(self, names: Set[str]) -> None:
         async with asyncio.TaskGroup() as group:
-            for key in [key for key in self._sessions if key[0] in names]:
-                group.create_task(self._sessions.pop(key).close())
-
-    def placed(
-        self, plugin: DiscoveredPlugin, calls: Sequence[Args], ctx: TaskContext
-    ) -> DiscoveredPlugin:
-        """Return the plugin with a working directory from which it can open the calls' sources."""
-        lookup = SourceLookup(ctx.source_folders or [ctx.folder], Path(plugin.start or ""))
-        if plugin.name not in self._config_sources:
-            config: Args = {}
-            with suppress(PreflightError):  # the start of the plugin reports it
-                config = self._config_of(plugin.name)
-            found = self._config_lookup(plugin, ctx).undeclared_sources(config)
-            self._config_sources[plugin.name] = found
-        files = self._config_sources[plugin.name].union(*map(lookup.undeclared_sources, calls))
-        if all(leads_to(plugin.runs_in, *file) for file in files):
-            return plugin
-        files = files.union(*map(lookup.found_in_working_dir, calls))
-        for folder in (*lookup.folders, *self._config_folders):
-            if folder.is_dir() and all(leads_to(folder, *file) for file in files):
-                return replace(plugin, source_folder=str(folder))
-        return plugin
-
-    def _config_lookup(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> SourceLookup:
-        return SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
+            for name in [name for name in self._sessions if name in names]:
+                group.create_task(self._sessions.pop(name).close())
 
     async def call(
         self, plugin: DiscoveredPlugin, method: str, args: Args, ctx: TaskContext
@@ -132,7 +106,6 @@ class PluginPool:
         from preflight.plugins.file_rules import FileRules
 
         async with self._locks[plugin.name]:
-            plugin = self.placed(plugin, [args], ctx)
             session = await self.session(plugin, ctx)
             args = self.validate(session, args)
             schema = session.handshake.params_schema
@@ -197,8 +170,8 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
-        lookup = self._config_lookup(plugin, ctx)
-        return lookup.with_full_paths(config, handshake.config_schema, plugin.runs_in, ctx.warn)
+        lookup = SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
+        return lookup.with_full_paths(config, handshake.config_schema, plugin.folder, ctx.warn)
 
     async def session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
         """Return the plugin's session, starting it if necessary. Raises :class:`PluginError`."""
@@ -211,12 +184,11 @@ class PluginPool:
             raise
 
     async def _session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
-        key = plugin.name, plugin.source_folder
-        existing = self._sessions.get(key)
+        existing = self._sessions.get(plugin.name)
         if existing is not None and existing.connection.usable:
             return existing
         if existing is not None:
-            del self._sessions[key]
+            del self._sessions[plugin.name]
             await run_shielded(existing.close(), within_s=timeouts.SHUTDOWN_S)
         if plugin.name in self._failed:
             failed = self._failed[plugin.name]  # do not retry a failed start
@@ -242,10 +214,7 @@ class PluginPool:
         try:
             if plugin.problem:
                 raise PluginError(Reason.PLUGIN_START, plugin.problem)
-            folder = plugin.source_folder
-            plugin = await self._prestarter.install(replace(plugin, source_folder=None), self._emit)
-            if folder is not None:
-                plugin = replace(plugin, source_folder=folder, path=plugin.path.absolute())
+            plugin = await self._prestarter.install(plugin, self._emit)
             session = await open_session(
                 lambda: PluginConnection(
                     plugin,
@@ -275,5 +244,5 @@ class PluginPool:
                 )
             )
             raise
-        self._sessions[plugin.name, plugin.source_folder] = session
+        self._sessions[plugin.name] = session
         return session

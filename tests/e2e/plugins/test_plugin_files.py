@@ -81,11 +81,11 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         return outcome
 
     start, playbook = project / "other", "../lobby/site.yml"
-    # The config's file is beside the playbook, and some tasks have theirs in other folders.
     assert {text.partition(":")[0] for text in warnings(apply(start, playbook))} == {
         "the source only-here was found only in the current folder",
         "source film reaches the plugin as a full path on the controller",
         "src film reaches the plugin as a full path on the controller",
+        "src media reaches the plugin as a full path on the controller",
     }
 
     assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
@@ -122,22 +122,22 @@ serve(Reader)
 """
 
 
-def test_text_stays_as_written_and_still_opens_wherever_the_run_began(tmp_path):
-    calls = [{"source": "a"}, {"film": "a"}, {"source": "a", "logo": "only-here"}]
-    tasks = [{"module": "reader", "params": params, "ignore_errors": True} for params in calls]
+def test_source_beside_the_playbook_opens_wherever_the_run_began(tmp_path):
+    calls = [{"source": "a"}, {"film": "a"}, {"source": "a", "logo": "b"}]
+    tasks = [{"module": "reader", "params": params} for params in calls]
     files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks}, "room/a": "room"}
-    files |= {"other/a": "other", "other/only-here": "logo"}
+    files |= {"a": "project", "b": "logo", "other/a": "other", "other/b": "other"}
     create(tmp_path, {**files, "plugins/preflight-plugin-reader": READER})
+    full = f"{tmp_path}/room/a=room"
     for start in ("room", ".", "other"):
         outcome = preflight(
             tmp_path / start, "check", str(tmp_path / "room/site.yml"), "--output", "json"
         )
-        text, declared, mixed = events(outcome, "task_finished")
-        assert (text["message"], declared["message"]) == ("a=room", f"{tmp_path}/room/a=room")
-        assert len(warnings(outcome)) == (start == "other")
-    # No folder has both files, so only a full path can serve this plugin.
-    assert mixed["message"] == f"{tmp_path}/room/a=room only-here=logo"
-    assert "source a reaches the plugin as a full path" in warnings(outcome)[0]
+        messages = [event["message"] for event in events(outcome, "task_finished")]
+        assert messages == [full, full, f"{full} b=logo"]
+        assert [text.partition(" on the")[0] for text in warnings(outcome)] == [
+            "source a reaches the plugin as a full path"
+        ] * 2
 
 
 def test_token_among_the_params_hides_only_the_diffs_that_have_it(tmp_path):

@@ -5,8 +5,8 @@ A param is text, and reaches the plugin as it was written. There are three ways 
 - The plugin hands the text to the host as the source of a copy. The host then looks it up.
 - The plugin's schema gives the param the format ``controller-path``. It gets the full path.
 - The plugin opens an undeclared param such as ``src`` itself, which earlier releases allowed. The
-  host cannot tell that from text, so it leaves the text alone, and starts the plugin in the folder
-  where the name leads to the file. Only if no one folder serves all names does it send full paths.
+  plugin runs in the project's folder, and gets the full path only of a file that is beside the task
+  instead. What is in the current folder never turns a text into a path.
 
 The host, reviews and bundles all look a name up here, so that they mean the same file.
 """
@@ -19,7 +19,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
-from preflight.project.nested import as_dict, as_list, texts_in
+from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.model import (
     bundled_name,
     folders_for,
@@ -44,9 +44,9 @@ def may_be_path(text: str) -> bool:
     return len(text) <= _MAX_PATH_CHARS and "\n" not in text and "\0" not in text
 
 
-def leads_to(folder: Path, name: str, path: Path) -> bool:
-    """Return whether a process that runs in ``folder`` opens ``path`` by that name."""
-    return Path(os.path.abspath(folder / name)) == path
+def is_command_line(playbook_folder: Path) -> bool:
+    """Return whether a playbook comes from ``plugin run``, whose paths start where it is typed."""
+    return playbook_folder.parts[-2:] == (".preflight", "commands")
 
 
 def _is_relative_path(value: object) -> TypeGuard[str]:
@@ -58,25 +58,26 @@ def _as_text(path: Path, name: str) -> str:
 
 
 class SourceLookup(NamedTuple):
-    """Looks in the ``folders`` of a built-in module's task, and then where the plugin runs."""
+    """Looks in the ``folders`` of a built-in module's task, and then where the run was started."""
 
     folders: Sequence[Path]
-    working_dir: Path
+    start: Path
 
     def find(self, name: str, warn: Callable[[NamedWarning], None] = lambda _: None) -> Path:
         """Return the absolute path of a source, which may be missing."""
-        fallback = self._as_plugin_sees(name)
-        if bundled_name(name) or (self._is_command_line and packed.exists(fallback)):
+        fallback = Path(os.path.abspath(self.start / os.path.expanduser(name)))
+        is_typed = is_command_line(self.folders[0])
+        if bundled_name(name) or (is_typed and packed.exists(fallback)):
             return fallback
         if len(folders_for(name, self.folders)) < len(self.folders):  # it means an action's file
             return Path(os.path.abspath(resolve_source(name, self.folders)))
-        # The working directory comes before the folders that 0.6.0 did not search.
+        # The current folder comes before the folders that 0.6.0 did not search.
         folders = without_role_folders(self.folders) if packed.exists(fallback) else self.folders
         found = Path(os.path.abspath(resolve_source(name, folders)))
         if packed.exists(found):
             return found
         if not packed.exists(fallback):
-            return fallback if self._is_command_line else found
+            return fallback if is_typed else found
         warn(
             Warn.SOURCE_IN_CURRENT_FOLDER.saying(
                 f"the source {name} was found only in the current folder: "
@@ -84,21 +85,6 @@ class SourceLookup(NamedTuple):
             )
         )
         return fallback
-
-    def undeclared_sources(self, args: Mapping[str, object]) -> set[tuple[str, Path]]:
-        """Return the relative name and the path of each file that a param such as ``src`` names."""
-        values = [value for key, value in args.items() if PATH_PARAM.match(str(key))]
-        names = [name for value in values for name in as_list(value) or [value]]
-        found = {(name, self.find(name)) for name in names if _is_relative_path(name)}
-        return {(name, path) for name, path in found if packed.exists(path)}
-
-    def found_in_working_dir(self, args: Mapping[str, object]) -> set[tuple[str, Path]]:
-        """Return the files that the other params name, seen from where the run began."""
-        keys = [key for key in args if not PATH_PARAM.match(str(key))]
-        values = [args[key] for key in keys if not DESTINATION_PARAM.search(str(key))]
-        names = filter(_is_relative_path, texts_in(values))
-        found = {(name, self._as_plugin_sees(name)) for name in names if name.strip("./")}
-        return {(name, path) for name, path in found if packed.exists(path)}
 
     def with_full_paths(
         self,
@@ -123,8 +109,9 @@ class SourceLookup(NamedTuple):
             is_text = "enum" in schema or "pattern" in schema or schema.get("format") == "text"
             if is_text or not PATH_PARAM.match(key):
                 return value
-            path = self.find(value)
-            if leads_to(runs_in, value, path) or not packed.exists(path):
+            path = self.find(value, warn)
+            opens_as_written = os.path.realpath(runs_in / value) == os.path.realpath(path)
+            if opens_as_written or not packed.exists(resolve_source(value, self.folders)):
                 return value
             fix = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
             warn(
@@ -139,11 +126,3 @@ class SourceLookup(NamedTuple):
             key: located(str(key), value, as_dict(properties.get(key)))
             for key, value in args.items()
         }
-
-    def _as_plugin_sees(self, name: str) -> Path:
-        return Path(os.path.abspath(self.working_dir / os.path.expanduser(name)))
-
-    @property
-    def _is_command_line(self) -> bool:
-        """Whether the task comes from ``plugin run``, whose paths start in the current folder."""
-        return self.folders[0].parts[-2:] == (".preflight", "commands")

@@ -52,8 +52,9 @@ class ModuleInputs(NamedTuple):
     """A module's inputs besides its params.
 
     The first three fields list param names, as a built-in declares them. The next describe a
-    plugin: its executable, its working directory, its unrendered configuration, and a function
-    that hashes its other files. The rest is as a built-in declares it.
+    plugin: its executable, its working directory, the folder in which the run was started, its
+    unrendered configuration, and a function that hashes its other files. The rest is as a built-in
+    declares it.
     """
 
     sources: tuple[str, ...] = ()
@@ -61,6 +62,7 @@ class ModuleInputs(NamedTuple):
     templates: tuple[str, ...] = ()
     executable: Path | None = None
     working_dir: Path = Path()
+    start: Path = Path()
     config: Mapping[str, object] = {}
     own_digests: Callable[[], Mapping[str, str]] = dict
     is_command: bool = False  # its params are the user's code
@@ -123,12 +125,12 @@ class TaskInputs:
         """Return the path at which the module would look for a source now."""
         folders = self.spec.folders(self._playbook)
         if self.is_plugin:
-            return SourceLookup(folders, self.module.working_dir).find(name)
+            return SourceLookup(folders, self.module.start).find(name)
         return resolve_source(name, folders)
 
     def resolve_in_config(self, name: str) -> Path:
         """Return the path of a source that a plugin's config names."""
-        return SourceLookup(playbook_folders(self._playbook), self.module.working_dir).find(name)
+        return SourceLookup(playbook_folders(self._playbook), self.module.start).find(name)
 
     def sources(self, args: Args) -> Iterator[tuple[str, str]]:
         """Yield the param and the name of each file or folder that the module may read."""

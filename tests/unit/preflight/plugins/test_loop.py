@@ -23,7 +23,7 @@ class Settings:
     def differs(self, word):
         return word[0] == "!" or self.state.get(word[0]) != word[1]
 
-    async def batching(self, first, ctx):
+    async def batching(self, ctx):
         return "together"
 
     async def run_batch(self, items, method, ctx, report, **_):

@@ -91,7 +91,7 @@ class BatchModule(PerItemModule):
 
     check_items, apply_items = PluginModule.check_items, PluginModule.apply_items
 
-    async def batching(self, first, ctx):
+    async def batching(self, ctx):
         return "together"
 
     async def run_batch(
@@ -116,7 +116,7 @@ class BatchModule(PerItemModule):
 
 
 class UnbatchedPlugin(BatchModule):
-    async def batching(self, first, ctx):
+    async def batching(self, ctx):
         return "none"
 
 
