@@ -44,7 +44,6 @@ def an_hour_later(live):
     live.tick()
 
 
-@pytest.mark.slow
 async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(tmp_path):
     Path("player").touch()
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
@@ -76,7 +75,6 @@ async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(t
     assert Path("checks").read_text() == "\n" * 3
 
 
-@pytest.mark.slow
 async def test_a_round_never_prompts():
     Path("site.yml").write_text(PLAYBOOK.replace("echo", "echo {{ vars.pin }}"))
     async with open_app(ConsoleApp()) as ui:
@@ -95,7 +93,6 @@ async def test_a_round_never_prompts():
     assert Path("checks").read_text() == "sesame-17\n" * 2
 
 
-@pytest.mark.slow
 async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatch):
     fleet.install(folder := Path("demo").absolute())
     monkeypatch.chdir(folder)
@@ -109,7 +106,6 @@ async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatc
     assert not any(b"video memory" in path.read_bytes() for path in stored)
 
 
-@pytest.mark.slow
 def test_a_refresh_gives_way_to_an_apply(tmp_path):
     hangs = "health: [{shell: {script: 'mkdir began || exit 0; sleep 300'}}]"
     Path("site.yml").write_text(f"{hangs}\ntasks: [{{directory: {{path: films}}}}]")
@@ -143,6 +139,23 @@ async def test_a_round_never_asks_and_never_repeats_a_refused_password():
         live.tick()
         await ui.until(lambda: not live.is_busy)
     assert commands == [["facts", "-t", "lobby-2"], ["facts", "--for-menu", "-t", "lobby-3"]]
+
+
+async def test_a_round_leaves_alone_a_target_that_is_in_a_run():
+    async with open_app(FixedHome("fleet-24", Options())) as ui:
+        home, commands = ui.app.home, []
+
+        async def run_command(argv, *_, asks_for_sudo=False):
+            commands.append(argv)
+            return ChildExit(0, "")
+
+        home.overview.targets[0] = replace(home.overview.targets[0], active_run="an-apply")
+        live = Live(home)
+        live._commands.run_command = run_command
+        live.start({"lobby-1", "lobby-3"})
+        live.tick()
+        await ui.until(lambda: not live.is_busy)
+    assert commands == [["facts", "--for-menu", "-t", "lobby-3"]]
 
 
 def break_down(home, name, reason, verdict="unhealthy"):

@@ -32,7 +32,6 @@ def apply_strictly(site, *flags):
     assert "warning" not in site.apply(*flags)
 
 
-@pytest.mark.slow
 def test_every_combination_of_places_and_the_guides_role_agree_with_ansible(site):
     paths = {
         "outer_defaults": "roles/outer/defaults/main.yml",
@@ -139,6 +138,15 @@ raw: !unsafe "{% if %}{{ x }}"
     site.playbook(call, vars={"url": "{{ base }}/page", "from_play": "yes!"})
     apply_strictly(site)
     assert site.read("out") == "/opt/x/page true hello you yes! {% if %}{{ x }}"
+
+
+def test_vars_beat_the_playbook_which_beats_the_defaults(site):
+    task = writes(site, "{{ both }} {{ everywhere }} {{ preset }}")
+    defaults = "{both: defaults, everywhere: defaults, preset: defaults}"
+    role(site, task, defaults=defaults, vars="{both: vars, everywhere: vars}")
+    site.playbook({"uses": "kiosk"}, vars={"everywhere": "play", "preset": "play"})
+    site.apply()
+    assert site.read("out") == "vars vars play"
 
 
 def test_inputs_keep_their_rules(site):
@@ -306,7 +314,6 @@ def test_advice_for_blockinfile_takes_over_the_block_of_ansible(site):
     assert site.read("config.txt") == block.format("cec=0")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("place", ["playbook", "preflight-vars"])
 def test_secret_that_only_preflight_reads_leaves_ansible_its_password(site, place):
     task = renders(site, "wifi.j2")

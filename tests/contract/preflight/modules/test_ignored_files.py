@@ -213,6 +213,26 @@ async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_
     assert await upload(module, anna, "new", "123") == ""
 
 
+def test_checkout_may_take_back_its_own_version_after_losing_its_memory():
+    history = History().then("first", "anna").then("second", "anna")
+    assert not history.is_undone_by("first", "anna", None, {})
+    assert history.is_undone_by("first", "ben", None, {})
+
+
+@pytest.mark.parametrize(("ignored", "kept"), [([], b"new"), (["older_version"], b"a.mp4")])
+async def test_task_may_ignore_an_older_version_that_is_an_error(
+    sync, bench, tmp_path, player, ignored, kept
+):
+    anna, ben = clone(tmp_path / "anna", "a.mp4"), clone(tmp_path / "ben")
+    await sync(anna)
+    write_tree(ben / "films", {"a.mp4": b"new"})
+    await sync(ben)
+    forbid(bench, "older_version")
+    bench.change_context(ignored_warnings=ignored)
+    await sync(anna)
+    assert (player / "a.mp4").read_bytes() == kept
+
+
 def test_clock_that_is_ahead_holds_nothing_back():
     history = History().then("theirs", "ben", since=now_ms() + 60_000)
     assert not history.is_undone_by("mine", "anna", None, {"mine": now_ms()})
