@@ -20,9 +20,6 @@ from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 
-FLEET = 200
-HANGING, CANCELLED, LOST = names(200)[100:103], names(200)[103:105], names(200)[150:152]
-
 
 @contextmanager
 def silent_port(*, backlog: int | None) -> Generator[int]:
@@ -47,9 +44,11 @@ def session_of(pid: int) -> list[int]:
     return pids
 
 
-def test_each_of_200_targets_gets_the_right_outcome(servers: Servers, tmp_path: Path) -> None:
+@pytest.mark.parametrize("size", [40, 200])
+def test_each_target_gets_the_right_outcome(servers: Servers, tmp_path: Path, size: int) -> None:
     """20 are unreachable, 5 hang and 2 lose their connection; the rest are unaffected."""
-    targets = names(FLEET)
+    targets = names(size)
+    hanging, cancelled, lost = targets[30:33], targets[33:35], targets[-3:-1]
     good = [servers.isolated(f"ClientAliveInterval {number}") for number in (97, 98, 99)]
     cut = servers.isolated("ClientAliveInterval 96")  # all its connections get cut
     with ExitStack() as stack:
@@ -57,10 +56,10 @@ def test_each_of_200_targets_gets_the_right_outcome(servers: Servers, tmp_path: 
         silent = stack.enter_context(silent_port(backlog=64))
         hole = stack.enter_context(black_hole())
         dead = dict.fromkeys(targets[3:10], refused)
-        dead |= dict.fromkeys(targets[40:47], hole) | dict.fromkeys(targets[80:86], silent)
+        dead |= dict.fromkeys(targets[12:19], hole) | dict.fromkeys(targets[22:28], silent)
         assert len(dead) == 20
         ports = {name: good[number % 3].port for number, name in enumerate(targets)}
-        ports |= dead | dict.fromkeys(LOST, cut.port)
+        ports |= dead | dict.fromkeys(lost, cut.port)
         fields: dict[str, dict[str, object]] = {
             name: {"port": port} for name, port in ports.items()
         }
@@ -73,31 +72,33 @@ def test_each_of_200_targets_gets_the_right_outcome(servers: Servers, tmp_path: 
             fields[name] |= {"timeout": "4s"} if name in dead else {"timeout": "30s"}
         tasks: list[dict[str, object]] = [
             shell("Hello", "echo hello"),
-            shell("Hang", "sleep 300", when=f"target.name in {HANGING}", timeout="2s"),
-            shell("Wait", "echo here; sleep 300", when=f"target.name in {CANCELLED}"),
-            shell("Lose", "echo here; sleep 300", when=f"target.name in {LOST}"),
+            shell("Hang", "sleep 300", when=f"target.name in {hanging}", timeout="2s"),
+            shell("Wait", "echo here; sleep 300", when=f"target.name in {cancelled}"),
+            shell("Lose", "echo here; sleep 300", when=f"target.name in {lost}"),
             {"name": "Look", "directory": {"path": "/tmp"}},
         ]
         args = write_project(tmp_path, inventory(good[0], targets, **fields), *tasks)
         with RunningCommand(tmp_path, [*args, "--run-id", "r"], events=True) as command:
-            for name in CANCELLED:
+            for name in cancelled:
                 command.wait_for("task_output", target=name, task="wait", within_s=90)
                 cancel(tmp_path, "r", f"{name}/wait")
-            for name in LOST:
+            for name in lost:
                 command.wait_for("task_output", target=name, task="lose", within_s=90)
             cut.cut()
             assert command.finish(within_s=90) == 1
             assert command.stderr() == ""
             wait_until(lambda: session_of(command.pid) == [])
     expected = dict.fromkeys(targets, "ok") | dict.fromkeys(dead, "unreachable")
-    expected |= dict.fromkeys((*HANGING, *LOST), "failed") | dict.fromkeys(CANCELLED, "cancelled")
+    expected |= dict.fromkeys((*hanging, *lost), "failed") | dict.fromkeys(cancelled, "cancelled")
     assert ends(command) == expected
-    assert_true_outcomes(command, sorted(dead))
+    assert_true_outcomes(command, size, sorted(dead), hanging, lost)
     for server in (*good, cut):
         wait_until(lambda candidate=server: candidate.ops() == [])
 
 
-def assert_true_outcomes(command: RunningCommand, dead: list[str]) -> None:
+def assert_true_outcomes(
+    command: RunningCommand, size: int, dead: list[str], hanging: list[str], lost: list[str]
+) -> None:
     """Check that every target and task finishes once, and that the totals add up."""
     ended: Counter[object] = Counter(
         event["target"] for event in command.events if event["type"] == "target_finished"
@@ -112,26 +113,28 @@ def assert_true_outcomes(command: RunningCommand, dead: list[str]) -> None:
     prefixes = {" ".join(reason.split()[:2]) for reason in reasons.values()}
     assert prefixes == {"connection refused", "no SSH", "connection to"}
     tasks = [event for event in command.events if event["type"] == "task_finished"]
-    assert len(tasks) == 5 * (FLEET - len(dead))
+    assert len(tasks) == 5 * (size - len(dead))
     failed = {
         str(event["target"]): event["reason"] for event in tasks if event["status"] == "failed"
     }
-    expected = dict.fromkeys(HANGING, "timeout") | dict.fromkeys(LOST, "unknown_outcome")
+    expected = dict.fromkeys(hanging, "timeout") | dict.fromkeys(lost, "unknown_outcome")
     assert failed == expected
+    reached = size - len(dead)
+    unaffected = reached - 7
     finished = command.wait_for("run_finished")
     assert _counts(finished, "targets") == {
-        "ok": 173,
+        "ok": unaffected,
         "failed": 5,
         "unreachable": 20,
         "cancelled": 2,
     }
     assert _counts(finished, "tasks") == {
-        "ok": 173,
-        "changed": 180,
+        "ok": unaffected,
+        "changed": reached,
         "failed": 5,
         "cancelled": 2,
         "unreachable": len(dead),
-        "skipped": 5 * FLEET - 173 - 180 - 5 - 2 - len(dead),
+        "skipped": 5 * size - unaffected - reached - 5 - 2 - len(dead),
     }
     numbers = [event["seq"] for event in command.events]
     assert numbers == list(range(1, len(numbers) + 1))
