@@ -12,8 +12,8 @@ from hypothesis import HealthCheck, settings
 from hypothesis.strategies import text
 
 from tests.support.isolation import isolate
-from tests.support.labs import RUN_SLOW
-from tests.support.sampling import mark_unsampled_as_slow
+
+pytest_plugins = ["tests.support.tiers", "tests.support.time_report"]
 
 # The same examples each time, however busy the machine is.
 settings.register_profile(
@@ -35,33 +35,7 @@ for _name, _handler in (
         signal.signal(_number, _handler)
 
 
-def pytest_addoption(parser) -> None:
-    parser.addoption("--run-slow", action="store_true", help="add the slow tests and the labs")
-
-
-def pytest_collection_modifyitems(config, items) -> None:
-    if not config.getoption("--run-slow"):
-        mark_unsampled_as_slow(items)
-        slow = [item for item in items if item.get_closest_marker("slow")]
-        config.hook.pytest_deselected(items=slow)
-        items[:] = [item for item in items if not item.get_closest_marker("slow")]
-
-
-def _names_a_file(config) -> bool:
-    """Return whether the command line names a test file, or a test in one."""
-    if config.args_source is not config.ArgsSource.ARGS:
-        return False
-    return any(arg.partition("::")[0].endswith(".py") for arg in config.args)
-
-
 def pytest_configure(config) -> None:
-    if _names_a_file(config):
-        config.option.run_slow = True
-    if config.getoption("--run-slow"):
-        os.environ[RUN_SLOW] = "1"
-        if config.args_source is config.ArgsSource.TESTPATHS:
-            config.args = ["tests"]
-    config.addinivalue_line("markers", "slow: runs only with --run-slow, or when a file is named")
     # A false alarm: Hypothesis cannot see references from objects that gc.freeze() has frozen.
     config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random` was passed")
     isolate()

@@ -5,6 +5,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 1" # every Monday
+  workflow_dispatch: # before a release
 
 permissions:
   contents: read
@@ -12,7 +15,7 @@ permissions:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 150
     container:
       image: python:3.11-bookworm
       options: --privileged --init # the tests create namespaces
@@ -22,8 +25,11 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: bash .ci/run
-      - run: bash .ci/oldest
+      - if: ${{ github.event_name == 'push' || github.event_name == 'pull_request' }}
+        timeout-minutes: 60
+        run: bash .ci/run
+      - if: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+        run: bash .ci/full
 
   macos:
     runs-on: macos-latest

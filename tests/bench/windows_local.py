@@ -7,7 +7,6 @@ the start of Python. The peer runs only the module's check script; it is timed S
 """
 
 import json
-import os
 import statistics
 import sys
 import tempfile
@@ -15,7 +14,6 @@ import time
 from pathlib import Path
 
 from preflight.modules.windows.support.scripted import script
-from tests.support.labs import RUN_SLOW
 from tests.support.wine import windows_path, wine_prefix
 
 TASKS = 100
@@ -43,7 +41,6 @@ def time_one_process(wine):
 
 
 def main(samples=15):
-    os.environ[RUN_SLOW] = "1"  # permits the use of labs
     with tempfile.TemporaryDirectory() as folder, wine_prefix(Path(folder, "prefix")) as wine:
         names = [f"folder{number}" for number in range(TASKS)]
         for name in names:

@@ -4,12 +4,8 @@ import json
 import os
 from typing import NamedTuple
 
-import pytest
-
 from tests.support.probe_plugin import events, run
 from tests.support.secret_project import make_project
-
-pytestmark = pytest.mark.slow
 
 SECRET = "Hush-4471-hush"
 EDITOR = """

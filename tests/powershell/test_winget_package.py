@@ -165,7 +165,6 @@ def install_for_system(machine, **state):
     install_winget(machine, {}, **{"unregistered": True, **paths, **state})
 
 
-@pytest.mark.slow
 async def test_account_without_a_source_installs_as_system(bench, machine):
     message = "Redémarrez votre PC pour terminer l'installation."
     install_for_system(machine, message=message)
@@ -186,21 +185,18 @@ async def test_system_never_answers_for_an_account(bench, machine, more):
         await bench.check("winget_package", packages=["A.B", {"id": "Listed.App", **more}])
 
 
-@pytest.mark.slow
 async def test_system_never_installs_without_a_scope(bench, machine):
     install_for_system(machine, never_signed_in=True, exit_codes={"install": 0x8A150010 - 2**32})
     with pytest.raises(ModuleError, match="no installer for all accounts: sign in"):
         await bench.apply("winget_package", packages=["A.B"])
 
 
-@pytest.mark.slow
 async def test_failed_retry_as_system_names_both_causes(bench, machine):
     install_for_system(machine, runtime="missing")
     with pytest.raises(TargetError, match=r"0x8A15000F.* as SYSTEM failed .*0xC0000135.*sign in"):
         await bench.check("winget_package", packages=["A.B"])
 
 
-@pytest.mark.slow
 async def test_winget_that_cannot_start_remotely_installs_as_system(bench, machine):
     install_for_system(machine, unregistered=False, cannot_start=True)
     await bench.apply("winget_package", packages=["A.B"])

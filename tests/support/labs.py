@@ -8,8 +8,6 @@ from pathlib import Path
 import pytest
 
 LABS = Path(os.environ.get("PREFLIGHT_LABS") or Path.home() / ".cache" / "preflight-labs")
-RUN_SLOW = "PREFLIGHT_SLOW_TESTS"
-"""The environment variable that is set by ``--run-slow``."""
 
 QUICK_PWSH = {
     "POWERSHELL_TELEMETRY_OPTOUT": "1",
@@ -24,9 +22,7 @@ QUICK_PWSH = {
 
 
 def require_lab(name: str) -> Path:
-    """Return the directory of a lab. A missing lab skips the test, or fails it in ``.ci/run``."""
-    if RUN_SLOW not in os.environ:
-        pytest.skip(f"the {name} lab is used only with --run-slow")
+    """Return the directory of a lab. A missing lab skips the test, or fails it in CI."""
     if (LABS / name / ".ready").exists():
         return LABS / name
     script, _, variant = name.partition("-")

@@ -17,8 +17,6 @@ from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import PASSWORD, new_key
 from tests.tui.harness import open_app
 
-pytestmark = pytest.mark.slow
-
 CONFIG = (
     "# the museum\ninventory:\n  hosts:\n    - name: here  # the desk\n      transport: local\n"
 )
@@ -110,7 +108,6 @@ async def test_a_password_is_never_stored_as_plain_text(
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
 
 
-@pytest.mark.slow
 async def test_a_name_that_is_also_a_group_is_pointed_out(servers, known_hosts):
     async with submitted(servers.get(), username="nobody-here", groups="lobby") as ui:
         await ui.sees("New host key")

@@ -115,7 +115,6 @@ async def test_a_retry_of_a_reviewed_run_reviews_what_is_left(editor):
     assert Path("handler.txt").read_text() == "restarted\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_reviewed", [False, True])
 async def test_an_edit_of_a_finished_task_runs_it_again_on_the_unfinished_machines(
     editor, is_reviewed
@@ -145,7 +144,6 @@ tasks:
     assert (Path("alpha.txt").read_text(), Path("beta.txt").read_text()) == ("right", "wrong")
 
 
-@pytest.mark.slow
 async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_playbook(editor):
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await start(ui, "apply")
@@ -161,7 +159,6 @@ async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_
     assert Path("first.txt").read_text() == "once\nagain\n"
 
 
-@pytest.mark.slow
 async def test_a_halted_rollout_goes_on_by_the_same_apply(editor):
     hosts = "[{name: alpha, transport: local}, {name: beta, transport: local}]"
     Path("preflight.yml").write_text(f"inventory: {{hosts: {hosts}}}")

@@ -104,7 +104,6 @@ async def test_refresh_can_be_stopped_and_shows_reachability(listener):
         assert "\x1b" not in ui.text
 
 
-@pytest.mark.slow
 async def test_an_open_home_screen_follows_the_watcher(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     async with home() as ui:
@@ -115,7 +114,6 @@ async def test_an_open_home_screen_follows_the_watcher(tmp_path):
         await ui.sees("1 up to date")
 
 
-@pytest.mark.slow
 async def test_a_state_from_before_a_run_stays_greyed_out_until_the_new_one_is_known(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
@@ -169,7 +167,6 @@ async def test_escape_at_a_secret_prompt_starts_no_run():
     assert not Path(".preflight/runs").exists()
 
 
-@pytest.mark.slow
 async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet():
     Path("site.yml").write_text("tasks: [{shell: {cmd: sleep, args: ['100']}}]")
     app = ConsoleApp(on_open=lambda _: app.call_next(app.action_step_back))

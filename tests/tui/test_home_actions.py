@@ -78,7 +78,6 @@ async def test_a_script_can_run_as_root(museum):
     assert museum.started == [["exec", "--become", "-t", "lobby-02", "--", "w"]]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("own", "flags"),
     [
@@ -100,7 +99,6 @@ async def test_an_apply_can_switch_its_waves_before_it_is_confirmed(own, flags):
     assert started == [["apply", "site.yml", "-t", "alpha,beta", *flags]]
 
 
-@pytest.mark.slow
 async def test_health_checks_follow_a_repair_and_change_nothing():
     check = "health: [{name: Player, shell: {script: test -e player}}]"
     Path("site.yml").write_text(Path("site.yml").read_text() + check)
@@ -116,7 +114,6 @@ async def test_health_checks_follow_a_repair_and_change_nothing():
     assert not Path("alpha.txt").exists()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("keys", [["A"], ["!", "w", "enter"]])
 async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys):
     async with open_app(ConsoleApp()) as ui:
@@ -129,7 +126,6 @@ async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys
     assert not Path("new.txt").exists()
 
 
-@pytest.mark.slow
 async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
     Path("site.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
     async with open_app(ConsoleApp()) as ui:
@@ -137,7 +133,6 @@ async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
         await ui.sees("site.yml on beta", "The playbook is not for alpha.")
 
 
-@pytest.mark.slow
 async def test_the_mark_of_a_removed_host_neither_blocks_a_row_nor_selects_all():
     async with open_app(ConsoleApp()) as ui:
         await ui.press("space")
@@ -197,7 +192,6 @@ async def test_targets_and_tags_are_picked_from_lists_by_keys_or_mouse(museum):
     assert museum.started == [["check", "site.yml", *flags]]
 
 
-@pytest.mark.slow
 async def test_a_row_offers_only_its_playbooks_and_runs_doctor_and_scripts():
     Path("other.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
     async with open_app(ConsoleApp()) as ui:
@@ -210,7 +204,6 @@ async def test_a_row_offers_only_its_playbooks_and_runs_doctor_and_scripts():
         assert len(ui.app.store.grid.rows) == 1
 
 
-@pytest.mark.slow
 async def test_a_row_fetches_files():
     Path("app.log").write_text("crashed")
     async with open_app(ConsoleApp()) as ui:
@@ -222,7 +215,6 @@ async def test_a_row_fetches_files():
     assert not Path("fetched/beta").exists()
 
 
-@pytest.mark.slow
 async def test_the_preview_shows_the_diff_the_runs_and_the_screenshot():
     subprocess.run([*PYTHON, "--no-ui", "check", "site.yml"], check=True, capture_output=True)
     add_screenshot(Path.cwd(), "alpha")

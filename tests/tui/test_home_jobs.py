@@ -21,8 +21,6 @@ from tests.support.secret_project import encrypt, make_key
 from tests.tui.harness import open_app
 from tests.tui.terminal import PYTHON
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _project(tmp_path, monkeypatch):

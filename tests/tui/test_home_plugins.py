@@ -21,8 +21,6 @@ from tests.support.command import preflight
 from tests.support.probe_plugin import probe, run, write
 from tests.tui.harness import open_app
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _project(tmp_path, monkeypatch):

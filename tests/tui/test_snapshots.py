@@ -18,13 +18,7 @@ pytestmark = [
 ]
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=() if SHOTS[name].size == (80, 24) else pytest.mark.slow)
-        for name in sorted(SHOTS)
-    ],
-)
+@pytest.mark.parametrize("name", sorted(SHOTS))
 def test_screen_matches_snapshot(name: str, snap_compare: Callable[..., bool]) -> None:
     shot = SHOTS[name]
 

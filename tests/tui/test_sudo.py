@@ -23,8 +23,6 @@ from tests.support.sshd import PASSWORD
 from tests.support.sudo_project import files_with_password, store_old_password, write_project
 from tests.tui.harness import open_app
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def project(tmp_path, monkeypatch) -> Path:

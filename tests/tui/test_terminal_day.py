@@ -12,7 +12,7 @@ from tests.support.ssh_fixtures import open_folder
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, Tmux, record, tmux
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")]
+pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 
 LEAVE_ALTERNATE_SCREEN = b"\x1b[?1049l"
 PLAYBOOK = """\

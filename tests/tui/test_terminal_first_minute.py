@@ -8,7 +8,7 @@ import pytest
 from screenshots.recording import STOPS
 from tests.tui.terminal import PYTHON, tmux
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")]
+pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 
 
 def start(terminal, tmp_path, *args):

@@ -45,7 +45,6 @@ def make_blocking(command: list[str], folder: Path, first: str = "") -> list[str
     return command
 
 
-@pytest.mark.slow
 def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     (tmp_path / "fixable.yml").write_text(

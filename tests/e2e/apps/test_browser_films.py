@@ -25,7 +25,6 @@ from tests.support.wsman.server import wsman
 from tests.support.x11 import x_server
 
 pytestmark = [
-    pytest.mark.slow,
     pytest.mark.xdist_group("films"),
     pytest.mark.skipif(not shutil.which("chromium"), reason="chromium is not installed"),
 ]

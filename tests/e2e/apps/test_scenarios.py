@@ -15,7 +15,7 @@ from tests.support.waiting import wait_until
 from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_group("scenarios")]
+pytestmark = [pytest.mark.timeout(900), pytest.mark.xdist_group("scenarios")]
 
 PROGRAM = (files("tests.support") / "exhibit_program.py").read_bytes()
 DISPLAY = ":95"

@@ -5,12 +5,10 @@ import shutil
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.kiosk import Kiosk, needs_namespaces
 
-pytestmark = [needs_namespaces, pytest.mark.slow]
+pytestmark = needs_namespaces
 
 
 def test_links_excludes_and_a_single_file(tmp_path):

@@ -10,8 +10,6 @@ import pytest
 
 from tests.support.command import environment, preflight
 
-pytestmark = pytest.mark.slow
-
 FILM = Random(1).randbytes(5_000_000)
 PHOTO = Random(2).randbytes(300_000)
 TEXT = b"a line that compresses well\n" * 100_000

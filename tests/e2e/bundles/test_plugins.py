@@ -75,7 +75,6 @@ def test_imported_modules_and_own_files_are_bundled(project):
     assert "hello lobby" in apply_alone(project).out
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(bool(become_skip_reason()), reason=become_skip_reason() or "-")
 def test_python_plugin_runs_from_a_noexec_home(project):
     (project / "plugins/util.py").write_text("TEXT = 'hello lobby'")
@@ -97,7 +96,6 @@ def test_copy_that_fails_is_refused_and_missing_package_is_named(project):
     assert "imports museum, which is not bundled" in stage(project, "here").err
 
 
-@pytest.mark.slow
 def test_dependencies_are_bundled_reproducibly(project):
     scripts = "[console_scripts]\nmuseum = museum:main\n"
     files = {
@@ -118,7 +116,6 @@ def test_dependencies_are_bundled_reproducibly(project):
     assert "deep" in apply_alone(project).out
 
 
-@pytest.mark.slow
 def test_compiled_dependencies_fit_the_target(project):
     for tag in ("cp399-cp399-win_amd64", f"cp399-cp399-linux_{os.uname().machine}"):
         build_wheel(project / "wheels", "museum", {"museum.py": f"# {tag}"}, tag=tag)
@@ -143,7 +140,6 @@ def test_plugin_that_needs_a_newer_python_is_refused(project):
     assert (refused.code, "requires Python >=3.99, but the bundle" in refused.err) == (2, True)
 
 
-@pytest.mark.slow
 def test_each_platform_gets_its_own_pinned_build(project):
     exe = project / "plugins/windows-amd64/preflight-plugin-cms.exe"
     exe.parent.mkdir()

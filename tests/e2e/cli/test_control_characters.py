@@ -14,8 +14,6 @@ NAME = "a\x1b[2J\r\n\x9b\u202ez"
 SHOWN = r"a\x1b[2J\r\n\x9b\u202ez"
 HOST, HOST_SHOWN = "pc\x9b\u202ez", r"pc\x9b\u202ez"  # the inventory refuses the others
 
-pytestmark = pytest.mark.slow
-
 
 def leaves(command=ROOT, path=()):
     for name, child in command.subcommands.items():

@@ -1,57 +1,98 @@
-"""Which tests a command line selects."""
+"""Which tests a command line selects, and the list of tiers."""
 
 import os
+import re
 import subprocess
 import sys
 
 import pytest
 
-from tests.support.labs import RUN_SLOW
 from tests.support.preloaded import ROOT
-from tests.support.sampling import SAMPLED_FILES, STRIDE
+from tests.support.tiers import TIERS, Tiers
 
+LIST = """
+["tests/unit"]
+tier = "quick"
+
+["tests/unit/test_sample.py"]
+full = ["test_costly"]
+ci = ["test_costly[1]"]
+
+["tests/lab/test_sample.py"]
+tier = "full"
+"""
 SAMPLE = """
 import pytest
-from tests.support.labs import require_lab
 
-@pytest.mark.slow
-def test_slow(): pass
+def test_cheap(): pass
 
-def test_lab(): require_lab("sample")
+@pytest.mark.parametrize("size", [1, 2])
+def test_costly(size): pass
 """
+QUICK = {"unit cheap"}
+CI = {"unit costly[1]", "new cheap", "new costly[1]", "new costly[2]"}
+FULL = {"unit costly[2]", "lab cheap", "lab costly[1]", "lab costly[2]"}
+
+
+def run_pytest(folder, *args, **variables):
+    command = [sys.executable, "-m", "pytest", *args]
+    env = os.environ | variables
+    result = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
+
+
+@pytest.fixture
+def run_sample(tmp_path):
+    for folder in ("unit", "new", "lab"):
+        (tmp_path / "tests" / folder).mkdir(parents=True)
+        (tmp_path / "tests" / folder / "test_sample.py").write_text(SAMPLE)
+    (tmp_path / "tests/tiers.toml").write_text(LIST)
+    (tmp_path / "pytest.ini").write_text("[pytest]\ntestpaths = tests")
+    plugins = "-pxdist", "-ptests.support.tiers", "-ptests.support.time_report"
+    variables = {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+
+    def run(*args):
+        return run_pytest(tmp_path, "-rp", "--import-mode=importlib", *plugins, *args, **variables)
+
+    return run
 
 
 @pytest.mark.parametrize(
-    ("args", "summary"),
+    ("args", "expected"),
     [
-        (["."], "1 skipped, 1 deselected"),
-        (["test_sample.py"], "2 passed"),
-        (["test_sample.py::test_slow", "-n1"], "1 passed"),
+        ("", QUICK),
+        ("-n1", QUICK),
+        ("--tier ci", QUICK | CI),
+        ("--tier ci -m ci", CI),
+        ("--tier full", QUICK | CI | FULL),
+        ("--run-slow", QUICK | CI | FULL),
+        ("tests/unit", {"unit cheap", "unit costly[1]"}),
+        ("tests/lab/test_sample.py::test_cheap", {"lab cheap"}),
     ],
+    ids=["plain", "workers", "ci", "only ci", "full", "run-slow", "folder", "file"],
 )
-def test_named_file_runs_its_slow_tests_and_labs(tmp_path, args, summary):
-    (tmp_path / "test_sample.py").write_text(SAMPLE)
-    (tmp_path / "sample").mkdir()
-    (tmp_path / "sample" / ".ready").touch()
-    assert_summary(tmp_path, args, summary)
+def test_command_line_selects_a_tier(run_sample, args, expected):
+    passed = re.findall(r"PASSED tests/(\w+)/\S+::test_(\S+)", run_sample(*args.split()))
+    assert set(map(" ".join, passed)) == expected
 
 
-def test_only_the_quick_tests_are_sampled(tmp_path):
-    file = tmp_path / min(SAMPLED_FILES)
-    file.parent.mkdir(parents=True)
-    file.write_text("".join(f"def test_{number}(): pass\n" for number in range(STRIDE + 1)))
-    assert_summary(tmp_path, ["."], f"2 passed, {STRIDE - 1} deselected")
-    assert_summary(tmp_path, [".", "--run-slow"], f"{STRIDE + 1} passed")
+def test_run_ends_with_the_time_of_each_folder(run_sample):
+    rows = re.findall(r"^ +[\d.]+s +(\d) tests  (\S+)$", run_sample("--tier", "ci"), re.MULTILINE)
+    assert sorted(rows) == [("2", "tests/unit"), ("3", "tests/new")]
 
 
-def test_sampled_files_exist():
-    assert [file for file in SAMPLED_FILES if not (ROOT / file).exists()] == []
-
-
-def assert_summary(tmp_path, args, summary):
-    env = {name: text for name, text in os.environ.items() if name != RUN_SLOW}
-    env |= {"PYTHONPATH": str(ROOT), "PREFLIGHT_LABS": str(tmp_path)}
-    env["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "xdist", "-p", "tests.conftest", *args]
-    result = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
-    assert f"\n{summary} in " in result.stdout, result.stdout + result.stderr
+def test_list_names_only_tests_that_exist_and_leaves_no_file_to_the_full_run():
+    collected = run_pytest(ROOT, "-n0", "--collect-only", "-q", "--tier", "full")
+    names = {}
+    for file, name in re.findall(r"^(tests/\S+?\.py)::(?:\w+::)?(.+)$", collected, re.MULTILINE):
+        names.setdefault(file, set()).add(name)
+    tiers = Tiers(ROOT)
+    for path, entry in tiers.entries.items():
+        assert (ROOT / path).exists()
+        assert entry.keys() <= {"tier", *TIERS}, path
+        assert entry.get("tier", "ci") in TIERS, path
+        known = {each for name in names.get(path, ()) for each in (name, name.partition("[")[0])}
+        assert {name for tier in TIERS for name in entry.get(tier, ())} <= known, path
+    for file in names:
+        assert any(tiers.of_test(file, name) != "full" for name in names[file]), file

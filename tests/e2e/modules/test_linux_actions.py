@@ -203,7 +203,6 @@ def test_browser_refuses_args_that_are_no_list(kiosk):
     assert not (kiosk.etc / "preflight/browser.sh").exists()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "package"), [("ubuntu", "chromium-browser"), ("fedora", "chromium")]
 )
@@ -263,7 +262,6 @@ def test_desktop_is_detected(tmp_path, manager, files, inputs, expected):
     assert output == f"{expected}\n" if " " not in expected else expected in output
 
 
-@pytest.mark.slow
 def test_unsupported_desktop_is_refused_before_any_change(kiosk):
     kiosk.create(WAYFIRE)
     kiosk.write("linux-screen", {})
@@ -272,7 +270,6 @@ def test_unsupported_desktop_is_refused_before_any_change(kiosk):
     kiosk.preflight("apply", 0, "--tags", "packages")
 
 
-@pytest.mark.slow
 def test_session_has_one_browser_that_restarts_on_request_and_ends_with_the_display(kiosk):
     log, display = kiosk.folder / "log", kiosk.folder / "wayland-1"
     kiosk.create({**SWAY, "log": ""})
@@ -320,7 +317,6 @@ def test_session_has_one_browser_that_restarts_on_request_and_ends_with_the_disp
     assert [url for url, *_ in starts()] == ["old", "new", "newer"]
 
 
-@pytest.mark.slow
 def test_updates_with_dnf(kiosk):
     text = find_action("preflight/linux-updates", kiosk.folder).read_text()
     tasks = [task for task in yaml.safe_load(text)["tasks"] if "==" in task.get("when", "")]
@@ -425,7 +421,6 @@ eval(code);
 """
 
 
-@pytest.mark.slow
 def test_screen_under_gnome(kiosk):
     kiosk.create({"mutter.js": MUTTER, "cursor-theme": ""})
     kiosk.program("journalctl", "! mkdir asked 2>/dev/null && touch ready && echo started")

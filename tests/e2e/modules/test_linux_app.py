@@ -22,7 +22,7 @@ from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 
-pytestmark = [needs_namespaces, pytest.mark.slow]
+pytestmark = needs_namespaces
 needs_node = pytest.mark.skipif(
     not shutil.which("node", path=os.defpath), reason="node is not installed"
 )

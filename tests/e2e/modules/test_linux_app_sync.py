@@ -7,7 +7,7 @@ import pytest
 from tests.e2e.modules.test_linux_app import exhibit as exhibit
 from tests.support.kiosk import needs_namespaces
 
-pytestmark = [needs_namespaces, pytest.mark.slow]
+pytestmark = needs_namespaces
 
 
 @pytest.mark.parametrize("has_launcher", [False, True])

@@ -9,7 +9,7 @@ import pytest
 from tests.support.become_fixtures import BecomeSandbox, become_skip_reason
 from tests.support.command import PLUGINS, RunningCommand
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.getuid() != 0, reason="needs root")]
+pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 
 
 def test_every_write_warns_about_the_owner_that_it_could_not_keep(tmp_path):

@@ -106,7 +106,6 @@ def test_debug_is_shown_by_default_and_masked(site):
     assert "rose" not in output
 
 
-@pytest.mark.slow
 def test_equal_debug_text_is_shown_for_each_target_of_a_worker(site):
     site.targets("a", "b")
     site.playbook({"debug": {"msg": "{{ item }}"}, "for_each": [1]})

@@ -123,7 +123,6 @@ def grown(tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.slow
 def test_variable_files_reach_worker_processes_with_their_secrets(grown: Path) -> None:
     result = preflight(grown, "apply", "site.yml", "--processes", "2", "-v")
     assert result.code == 0, result.out + result.err
@@ -132,7 +131,6 @@ def test_variable_files_reach_worker_processes_with_their_secrets(grown: Path) -
     assert "open-sesame" not in result.out + result.err
 
 
-@pytest.mark.slow
 def test_a_review_binds_variable_files(grown: Path) -> None:
     assert preflight(grown, "check", "site.yml", "--save", "review.json").code == 0
     (grown / "host_vars/pc2.yml").write_text("page: other\n")
@@ -140,7 +138,6 @@ def test_a_review_binds_variable_files(grown: Path) -> None:
     assert [path.name for path in grown.glob("pc*.txt")] == ["pc1.txt"]
 
 
-@pytest.mark.slow
 def test_a_bundle_carries_the_values_of_its_own_host(grown: Path) -> None:
     staged = preflight(grown, "stage", "site.yml", "-t", "pc2", "--bundle-output-dir", "dist")
     assert staged.code == 0, staged.err
@@ -161,7 +158,6 @@ def test_a_bundle_carries_the_values_of_its_own_host(grown: Path) -> None:
     ]
 
 
-@pytest.mark.slow
 def test_validate_checks_the_secrets_of_variable_files(grown: Path) -> None:
     (grown / "host_vars/pc2.yml").write_text("db_password: hunter2-long\n")
     assert (

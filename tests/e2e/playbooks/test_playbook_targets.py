@@ -149,7 +149,7 @@ def test_tasks_are_validated_only_for_their_own_targets(project: Path) -> None:
     assert all_errors(prepared(project, "import: [site.yml, win.yml]")) == []
 
 
-@pytest.mark.parametrize("processes", ["1", pytest.param("2", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("processes", ["1", "2"])
 def test_apply_and_state_diff(project: Path, processes: str) -> None:
     assert preflight(project, "apply", "site.yml", "--processes", processes).code == 0
     assert written(project) == SITE
@@ -164,7 +164,6 @@ def test_barriers_of_other_targets_are_not_waited_for(project: Path) -> None:
     assert sorted(written(project)) == ["a-lobby", "b-lobby", "c-cinema"]
 
 
-@pytest.mark.slow
 def test_review_and_retry(project: Path) -> None:
     assert preflight(project, "check", "site.yml", "--save", "review.json").code == 0
     (project / "out-c-cinema").mkdir()
@@ -174,7 +173,6 @@ def test_review_and_retry(project: Path) -> None:
     assert written(project) == SITE
 
 
-@pytest.mark.slow
 def test_a_bundle_holds_only_its_own_tasks(project: Path) -> None:
     result = preflight(project, "stage", "site.yml", "--bundle-output-dir", "dist")
     assert result.code == 0, result.err

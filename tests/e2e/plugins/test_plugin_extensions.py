@@ -22,7 +22,6 @@ from tests.support.processes import sleepers, unique_duration
 from tests.support.sshd import PASSWORD
 from tests.support.waiting import wait_until
 
-pytestmark = pytest.mark.slow
 needs_sudo = pytest.mark.skipif(bool(become_skip_reason()), reason=become_skip_reason() or "-")
 
 

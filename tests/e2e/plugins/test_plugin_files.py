@@ -9,8 +9,6 @@ import pytest
 from tests.support.command import preflight
 from tests.support.probe_plugin import events, probe, run, write
 
-pytestmark = pytest.mark.slow
-
 EDITOR = """\
 #!/usr/bin/env python3
 from preflight_sdk import FileEditor, serve

@@ -8,8 +8,6 @@ import pytest
 from tests.support.command import preflight
 from tests.support.probe_plugin import events, probe, run, write
 
-pytestmark = pytest.mark.slow
-
 # An item sets a key, and may need another to be set. Each apply leaves a trace in the file.
 SETTING = """\
 #!/usr/bin/env python3

@@ -61,7 +61,6 @@ def kit_after(path: Path, *ids: str, **given: dict[str, object]) -> Kit:
     return kit
 
 
-@pytest.mark.slow
 def test_run_changes_something_only_with_apply(note: Path, tmp_path: Path) -> None:
     params = json.dumps({"apply": f"handle.put_file('{tmp_path}/made', b'')"})
     checked = preflight(tmp_path, *RUN, "--params", params, "-e", "token=abc")
@@ -95,7 +94,6 @@ def test_run_takes_one_target(note: Path, tmp_path: Path) -> None:
     assert (refused.code, "selects 2 targets" in refused.err) == (2, True)
 
 
-@pytest.mark.slow
 def test_breakpoint_opens_the_debugger(note: Path, tmp_path: Path) -> None:
     piped = preflight(tmp_path, *DEBUG, stdin="p answer + 1000\nc\n")
     assert (piped.code, "(Pdb) 1042" in piped.err) == (0, True), piped
@@ -117,14 +115,12 @@ def test_verify_sends_a_given_or_generated_config(note: Path) -> None:
         kit_after(note, "V2-IM-01", params={}, config={"token": "*"})
 
 
-@pytest.mark.slow
 def test_verify_cancels_work_that_uses_no_handle(note: Path) -> None:
     kit_after(note, "V2-GR-01", params={"apply": "ctx.wait(600)"})
     with pytest.raises(ConformanceError, match="after apply was cancelled with no operation"):
         kit_after(note, "V2-GR-01", params={"apply": "handle.run_command('x'); Event().wait()"})
 
 
-@pytest.mark.slow
 def test_replay_names_the_masked_secret(note: Path, tmp_path: Path) -> None:
     traced = preflight(tmp_path, *RUN, "--secret-var", "token=tok-12345", "--trace-wire", "wire")
     assert traced.code == 0
@@ -132,7 +128,6 @@ def test_replay_names_the_masked_secret(note: Path, tmp_path: Path) -> None:
     assert (replayed.code, "line 4 holds a masked secret" in replayed.out) == (1, True), replayed
 
 
-@pytest.mark.slow
 def test_scaffold_test_runs_on_a_python_without_the_sdk(tmp_path: Path) -> None:
     assert preflight(tmp_path, "plugin", "new", "one").code == 0
     # Without `site`, this Python has pytest but not the editable installation of preflight.
@@ -147,7 +142,6 @@ def test_scaffold_test_runs_on_a_python_without_the_sdk(tmp_path: Path) -> None:
     assert tested.returncode == 0, tested.stdout + tested.stderr
 
 
-@pytest.mark.slow
 def test_barrier_stops_only_the_plugins_that_are_done(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text("{}\n")
     for name in ("done", "again"):

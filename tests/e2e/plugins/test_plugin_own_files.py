@@ -10,8 +10,6 @@ from preflight.bundles.manifest import this_machine
 from tests.support.command import preflight
 from tests.support.probe_plugin import probe, run, write
 
-pytestmark = pytest.mark.slow
-
 FILES = {
     "helper.py": "from package import inner\nSCHEMA = None\n",
     "package/__init__.py": "",

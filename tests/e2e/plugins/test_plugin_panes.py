@@ -17,7 +17,6 @@ from preflight_tui.views.wire import MAX_FRAMES
 from tests.support.command import RunningCommand, preflight
 from tests.support.probe_plugin import events, probe, run, write
 
-pytestmark = pytest.mark.slow
 in_workers = pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=["alone", "workers"])
 SECRET = "--secret-var", "key=hunter2-rosebud"
 PANIC = "'panic: no film\\n' + 'main.play()\\n' * 300"

@@ -47,7 +47,6 @@ def fake_uv(folder: Path, script: str) -> str:
     return str(path)
 
 
-@pytest.mark.slow
 def test_dependencies_are_installed_once_for_all_targets(tmp_path: Path) -> None:
     with_dependency(tmp_path)
     uv = fake_uv(tmp_path, f'echo "$1" >> {tmp_path}/calls; exec {shutil.which("uv")} "$@"')
@@ -57,7 +56,6 @@ def test_dependencies_are_installed_once_for_all_targets(tmp_path: Path) -> None
     assert messages(tmp_path, "site.yml", "--processes", "2") == ["one", "one"]
 
 
-@pytest.mark.slow
 def test_later_starts_need_no_index(tmp_path: Path) -> None:
     plugin = with_dependency(tmp_path)
     handler = partial(SimpleHTTPRequestHandler, directory=str(tmp_path / "wheels"))
@@ -73,7 +71,6 @@ def test_later_starts_need_no_index(tmp_path: Path) -> None:
     assert messages(tmp_path) == ["one", "one"]
 
 
-@pytest.mark.slow
 def test_lock_file_of_uv_keeps_the_version(tmp_path: Path) -> None:
     plugin = with_dependency(tmp_path)
     lock = ["uv", "lock", "--script", plugin]
@@ -98,7 +95,6 @@ def test_unusable_dependency_is_explained(requirement: str, reported: str, tmp_p
     assert (outcome.code, reported in outcome.out + outcome.err) == (1, True), outcome
 
 
-@pytest.mark.slow
 def test_cancel_ends_the_installation(tmp_path: Path) -> None:
     with_dependency(tmp_path)
     pid = tmp_path / "pid"
@@ -120,7 +116,6 @@ def test_project_plugins_come_after_the_other_places(tmp_path: Path) -> None:
     assert messages(rooms, "../site.yml") == ["nearer", "nearer"]
 
 
-@pytest.mark.slow
 def test_git_plugin_is_fetched_pinned_and_verified(tmp_path: Path) -> None:
     with git_server(tmp_path / "repositories") as server:
         server.configure(tmp_path / "home")

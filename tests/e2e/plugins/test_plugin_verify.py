@@ -45,7 +45,6 @@ def params_of(plugin: str, folder: Path) -> list[str]:
             return ["--local", "--params", json.dumps({"seconds": 0.01})]
 
 
-@pytest.mark.slow
 def test_marker_file_is_fully_tested_with_generated_params(tmp_path: Path) -> None:
     completed = verify(tmp_path, PLUGINS / "preflight-plugin-marker_file", "--strict")
     assert completed.returncode == 0, completed.stdout
@@ -360,7 +359,6 @@ def test_signal_stops_verify_and_the_plugin(number: signal.Signals, tmp_path: Pa
             command.kill()
 
 
-@pytest.mark.slow
 def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
     files = json.dumps([{"path": "/new", "content": "film"}])
     params = {"work": "rm /new", "done": "/done", "note": "/note", "unlock": "mv /note /done"}
@@ -372,7 +370,6 @@ def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
     assert "/new" in verdicts["V2-CO-03"]["seen"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("work", "status"), [("sleep 0", "failed"), ("frobnicate", "n/a")])
 def test_cleanup_that_leaves_a_lock_never_passes_quietly(tmp_path: Path, work, status) -> None:
     plugin = write_locking_plugin(tmp_path)
@@ -386,7 +383,6 @@ def test_cleanup_that_leaves_a_lock_never_passes_quietly(tmp_path: Path, work, s
     assert "gets secret:cms as plain text" in completed.stderr
 
 
-@pytest.mark.slow
 def test_real_target_gets_secrets_and_the_report_hides_them(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}\n")
     (tmp_path / "plain").write_text(f"touch {tmp_path}/hunter2 # {'padding ' * 60}.")

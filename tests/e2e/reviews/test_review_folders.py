@@ -6,8 +6,6 @@ import pytest
 
 from tests.support.site import Site
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(params=[{"sync": {"src": "app"}}, {"archive": {"src": "app.zip"}}])
 def site(tmp_path, request):

@@ -33,7 +33,6 @@ def validated(site, action):
     return {"retries": 1, "file": file}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("loop", LOOPS)
 def test_retry_repeats_the_approved_change(site, loop):
     site.playbook(validated(site, "true") | loop)
@@ -42,7 +41,6 @@ def test_retry_repeats_the_approved_change(site, loop):
     assert site.read("out") == "new"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("loop", LOOPS)
 def test_retry_makes_no_other_change(site, loop):
     out = site.write("out", "old")

@@ -4,8 +4,6 @@ import pytest
 
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.slow
-
 
 def edit(**params):
     return {"file_line": {"path": "conf", **params}}

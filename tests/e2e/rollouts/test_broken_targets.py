@@ -10,8 +10,6 @@ import pytest
 
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.slow
-
 SHOW = {"name": "Show", "file": {"dest": "{{ screen }}", "content": "{{ page }} {{ style }}"}}
 HEALTH = [
     {"name": "Page", **sh("test {{ page }} != typo")},

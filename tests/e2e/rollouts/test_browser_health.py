@@ -23,7 +23,6 @@ from tests.support.webhook import webhook
 from tests.support.x11 import x_server
 
 pytestmark = [
-    pytest.mark.slow,
     pytest.mark.xdist_group("screenshot"),
     pytest.mark.skipif(not shutil.which("chromium"), reason="chromium is not installed"),
 ]

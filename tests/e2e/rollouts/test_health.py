@@ -43,7 +43,6 @@ def test_an_unhealthy_target_fails_and_a_retry_applies_the_fix(site):
     assert "nothing is left to retry" in site.run("retry")
 
 
-@pytest.mark.slow
 def test_unknown_fails_and_a_retry_repeats_only_the_checks(site):
     site.playbook(sh("echo ran >> log"), health=[UNDECIDED, sh("true")])
     finished = events(site, "apply", "site.yml", code=1)[-2]
@@ -53,7 +52,6 @@ def test_unknown_fails_and_a_retry_repeats_only_the_checks(site):
     assert site.read("log") == "ran\n"
 
 
-@pytest.mark.slow
 def test_workers_evaluate_health(site):
     site.targets("a", "b")
     site.playbook(health=[{"assert": {"that": "target.name == 'a'"}}])
@@ -76,7 +74,6 @@ def status_of(site, code):
     return status
 
 
-@pytest.mark.slow
 def test_the_status_keeps_the_verdict_apart_from_drift(site):
     site.playbook(WRITE, health=[{**ALIVE, "tags": "slow"}, sh("true")], vars={"value": "good"})
     site.apply()
@@ -141,7 +138,6 @@ def test_checks_work_like_tasks(site):
     assert "  health:\n    2  shell" in site.run("plan", "site.yml", "-t", "a")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "check",
     [
@@ -159,7 +155,6 @@ def test_each_kind_of_check_can_be_unhealthy_and_never_applies(site, check):
     assert site.read("marker") is None
 
 
-@pytest.mark.slow
 def test_a_secret_in_a_reason_is_masked(site):
     site.write("token", "hunter2  hunter2")
     site.playbook(health=[sh('echo "$T" >&2; exit 1', env={"T": "{{ token }}"})])
@@ -168,7 +163,6 @@ def test_a_secret_in_a_reason_is_masked(site):
     assert "hunter2" not in report + site.run("status") + site.run("replay", "--no-ui", code=1)
 
 
-@pytest.mark.slow
 def test_status_says_that_a_review_was_refused_for_its_health_checks(site):
     site.playbook(sh("touch made", creates="made"), health=[sh("true")])
     site.run("check", "site.yml", "--save", "review.json")
@@ -191,7 +185,6 @@ def test_reviews_and_bundles_evaluate_health(site):
     assert verdicts(site, "health", "-t", "here", "--bundle", str(bundle)) == {"here": "healthy"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("processes", [1, 2])
 async def test_health_can_be_evaluated_again(site, processes, monkeypatch):
     site.targets("a", "b")

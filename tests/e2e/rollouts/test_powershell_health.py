@@ -3,12 +3,8 @@
 import json
 import os
 
-import pytest
-
 from tests.support.labs import require_lab
 from tests.support.site import Site
-
-pytestmark = pytest.mark.slow
 
 
 def test_a_failed_cmdlet_is_unhealthy_unless_it_is_handled(tmp_path):

@@ -10,7 +10,7 @@ from preflight.records.gallery import Gallery
 from tests.support.site import Site
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("screenshot")]
+pytestmark = pytest.mark.xdist_group("screenshot")
 
 DISPLAY = ":93"
 LIKE = {"like": ["other.png", "{{ picture }}"], "display": DISPLAY, "frames": 1}

@@ -29,8 +29,6 @@ from preflight.warnings import Warn
 from preflight_tui.command.main import run
 from tests.support.site import sh
 
-pytestmark = pytest.mark.slow
-
 NAMES = "abc"
 checkouts = st.sampled_from(["laptop", "ci"])  # the CI job's is fresh each time
 harms = st.sampled_from(["darkens", "silences"])

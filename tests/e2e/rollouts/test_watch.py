@@ -20,8 +20,6 @@ from tests.support.site import Site, sh
 from tests.support.waiting import wait_until
 from tests.support.webhook import webhook
 
-pytestmark = pytest.mark.slow
-
 PLAYER = {"name": "Player", **sh("test ! -e dark-{{ target.name }}")}
 MOTD = {"name": "Motd", "file": {"dest": "motd-{{ target.name }}", "content": "hello"}}
 

@@ -40,7 +40,6 @@ def test_a_first_rollout_brings_its_check_and_tells_a_failure_once(site):
     assert "already failed" not in report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     rollout = {"waves": [1, "rest"], "soak": "1ms"}
@@ -57,7 +56,6 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     assert "nothing is left to retry" in site.run("retry")
 
 
-@pytest.mark.slow
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})
@@ -66,7 +64,6 @@ def test_the_fix_reaches_the_whole_halted_wave(site):
     assert values(site) == ["good"] * 3
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stop", "waves"), [(signal.SIGINT, "1,rest"), (signal.SIGKILL, "1"), (signal.SIGKILL, "rest")]
 )
@@ -92,7 +89,6 @@ def cancel_in_first_soak(site):
         assert command.finish() == 130
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     site.write("page", "old\n")
@@ -108,7 +104,6 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     assert values(site) == ["old"] * 3
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_watches_the_passed_waves_without_repeating_them(site, flags):
     gate = sh("test {{ target.name }} = a || sh ./fix")
@@ -133,7 +128,6 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
     assert "nothing is left to retry" in site.run("retry")
 
 
-@pytest.mark.slow
 async def test_a_retry_brings_the_fix_to_a_wave_that_the_operator_halted(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "typo"})
     flags = "--waves", "1,rest", "--soak", "1h", "--run-id", "first"
@@ -148,7 +142,6 @@ async def test_a_retry_brings_the_fix_to_a_wave_that_the_operator_halted(site):
     assert values(site) == ["good"] * 3
 
 
-@pytest.mark.slow
 def test_a_saved_review_is_applied_in_waves(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.run("check", "site.yml", "--save", "review.json")
@@ -160,7 +153,6 @@ def test_a_saved_review_is_applied_in_waves(site):
     assert values(site) == ["-", "bad", "-"]
 
 
-@pytest.mark.slow
 def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     site.playbook(WRITE, health=[sh("test {{ page }}")], vars={"value": 1, "page": "typo"})
     site.run("check", "site.yml", "--save", "review.json")
@@ -171,7 +163,6 @@ def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     assert "preflight retry" not in output
 
 
-@pytest.mark.slow
 def test_applying_a_failed_change_again_breaks_no_further_target(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
     site.apply(code=1)
@@ -182,7 +173,6 @@ def test_applying_a_failed_change_again_breaks_no_further_target(site):
     assert values(site) == ["better"] * 3
 
 
-@pytest.mark.slow
 def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
     fails_on_b = sh("test {{ target.name }} = a -o {{ value }} = bad")
     site.playbook(fails_on_b, WRITE, health=[LOOK], vars={"value": "good"})
@@ -191,7 +181,6 @@ def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
     assert values(site) == ["good", "bad", "-"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_task_that_the_canary_skips_goes_to_one_target_first(site, flags):
     later = {**WRITE, "when": "target.name != 'a'", "barrier": True}
@@ -200,7 +189,6 @@ def test_a_task_that_the_canary_skips_goes_to_one_target_first(site, flags):
     assert values(site).count("bad") == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_source_that_is_edited_between_two_tasks_is_not_sent(site, flags):
     edit = {**sh("echo bad > film"), "when": "target.name == 'b'"}
@@ -213,7 +201,6 @@ def test_a_source_that_is_edited_between_two_tasks_is_not_sent(site, flags):
     assert values(site) == ["good", "-", "-"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("first", [(), ("-t", "a", "--max-failed", "1")], ids=len)
 def test_failed_content_takes_no_new_target_in_a_single_wave(site, first):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"soak": "1ms"})
@@ -222,7 +209,6 @@ def test_failed_content_takes_no_new_target_in_a_single_wave(site, first):
     assert values(site) == ["bad", "-", "-"]
 
 
-@pytest.mark.slow
 def test_a_command_that_never_reports_a_change_is_proved_by_running(site):
     site.playbook({**sh("true"), "changed_when": False}, health=[LOOK])
     output = site.apply("--waves", "1,rest", "--soak", "1ms")
@@ -243,7 +229,6 @@ def test_a_typo_in_a_variable_of_the_health_check_reaches_one_target(site):
     assert values(site) == ["bad", "-", "-"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     read = {**sh("seq 450; echo x >> read-{{ target.name }}"), "read_only": True, "throttle": 1}
@@ -263,7 +248,6 @@ def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     assert "nothing to change, 3 up to date" in site.apply("--soak", "1h", *flags)
 
 
-@pytest.mark.slow
 def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
     restart = {**sh("test -e fixed && echo x >> ran-{{ target.name }}"), "on_change": ["Write"]}
     site.playbook(WRITE, restart, vars={"value": 1})
@@ -274,7 +258,6 @@ def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
     assert [site.read(f"ran-{name}") for name in "abc"] == ["x\n"] * 3
 
 
-@pytest.mark.slow
 def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
     site.playbook(
         WRITE,
@@ -294,7 +277,6 @@ def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
     assert values(site) == ["page-a", "page-b", "-"]
 
 
-@pytest.mark.slow
 def test_before_the_change_a_check_is_retried_only_once(site):
     check = {**sh("test -e a || ! echo x >> failures"), "retries": 3}
     site.playbook(WRITE, health=[check], vars={"value": 1})
@@ -305,7 +287,6 @@ def test_before_the_change_a_check_is_retried_only_once(site):
     assert "nothing to change, 1 with no change but a failing health check" in output
 
 
-@pytest.mark.slow
 def test_an_item_that_failed_before_does_not_halt(site):
     check = {**sh("test {{ item }} != {{ room }}"), "for_each": [1, 2]}
     rooms = enumerate("abc", 1)
@@ -348,7 +329,6 @@ serve(Feed)
 """
 
 
-@pytest.mark.slow
 def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     site.write("feed", "good")
     site.write("plugins/preflight-plugin-feed", FEED)
@@ -359,7 +339,6 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]
 
 
-@pytest.mark.slow
 def test_warns_of_dropping_the_waves_after_a_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.apply("--waves", "1", code=1)

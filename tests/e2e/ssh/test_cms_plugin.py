@@ -23,7 +23,7 @@ from tests.support.waiting import wait_until
 MB = 1_000_000
 SKIP_REASON = become_skip_reason() or ("" if shutil.which("uv") else "uv is not installed")
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(bool(SKIP_REASON), reason=SKIP_REASON or "-")]
+pytestmark = pytest.mark.skipif(bool(SKIP_REASON), reason=SKIP_REASON or "-")
 
 
 @pytest.fixture

@@ -31,7 +31,6 @@ pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_sk
 LOGIN_TRIPS = 11
 
 
-@pytest.mark.slow
 async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each script is one round trip; logging in and out takes eleven more."""
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
@@ -47,7 +46,6 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
             assert Usage.of(server).since(before).processes <= max_processes
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("state", ["new", "outdated", "up to date"])
 async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     servers, folder, tmp_path, monkeypatch, state
@@ -90,7 +88,6 @@ async def test_a_login_brings_the_change_notes_without_another_script(servers, m
         assert scripts.call_count == 0
 
 
-@pytest.mark.slow
 async def test_only_an_operators_check_estimates(servers, folder, tmp_path, monkeypatch):
     estimate = mock.create_autospec(Sender.estimate, side_effect=Sender.estimate)
     monkeypatch.setattr(Sender, "estimate", estimate)

@@ -17,7 +17,7 @@ from tests.support.x11 import DRAW_GRID, XVFB
 from tests.tui.harness import open_console
 
 __all__ = ["closed_port", "server"]
-pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("screenshot")]
+pytestmark = pytest.mark.xdist_group("screenshot")
 
 KIOSKS = {"kiosk-1": ":81", "kiosk-2": ":82", "kiosk-3": ":83"}
 START_X = f"""

@@ -21,8 +21,6 @@ from tests.support.stub_programs import first_on_path, write_program
 from tests.support.waiting import wait_until
 from tests.support.webhook import webhook
 
-pytestmark = pytest.mark.slow
-
 _DAYS = count(1)
 
 

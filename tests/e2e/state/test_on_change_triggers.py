@@ -258,7 +258,7 @@ def loop_over_changed(site, names, *between):
     )
 
 
-@pytest.mark.parametrize("processes", ["1", pytest.param("2", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("processes", ["1", "2"])
 def test_due_handler_sees_the_items_that_earlier_runs_changed(site, processes):
     site.targets("one", "two")
     site.write("b", "new")

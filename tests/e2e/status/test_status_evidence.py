@@ -137,7 +137,6 @@ def edit(**params):
     return {"file_line": {"path": "player.conf", **params}}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "later", "is_undone"),
     [
@@ -206,7 +205,6 @@ async def test_a_target_that_refuses_the_login_is_not_in_order(site):
     assert "the host key has changed" in output
 
 
-@pytest.mark.slow
 def test_a_replaced_plugin_is_noticed_also_after_a_run_in_workers(site):
     plugin = site.folder / "plugins/preflight-plugin-marker_file"
     plugin.parent.mkdir()
@@ -242,7 +240,6 @@ def test_a_task_that_used_the_result_of_a_change_needs_a_check(site):
     assert verdict(site) == (None, {"unverified": ["later"]})
 
 
-@pytest.mark.slow
 def test_a_changed_secret_is_noticed_without_its_key(site):
     site.run("secret", "identity", "generate", "--out", "key.txt")
     site.write("pin", "1234")

@@ -32,7 +32,6 @@ def test_it_is_replayed(site):
     assert "halted  in wave 2: c is unhealthy" in output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("command", [("retry",), ("apply", "site.yml")], ids=lambda each: each[0])
 def test_it_goes_on_once_its_failed_target_is_healthy(site, command):
     assert "wave 1 starts: c\n" in site.run(*command, code=1)

@@ -6,8 +6,6 @@ import pytest
 
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.slow
-
 FIRST = {"name": "First", "file": {"dest": "{{ target.name }}", "content": "new"}}
 USE = {"name": "Use", "file": {"dest": "{{ target.name }}.conf", "content": "{{ film }}"}}
 

@@ -21,7 +21,7 @@ from tests.support.windows.targets import write_project
 from tests.support.wine import ROOT, TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.timeout(900)
 
 TEXT = 'größe & "it\'s" %PATH% \\'
 STUB = b"""

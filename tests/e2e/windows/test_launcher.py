@@ -19,7 +19,7 @@ from tests.support.windows.apps import WineApp
 from tests.support.wine import TIMEOUT_S, windows_path, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_group("launcher")]
+pytestmark = [pytest.mark.timeout(900), pytest.mark.xdist_group("launcher")]
 
 # window.py NAME SIZE [KIND] opens a window without activating it. It ends abruptly, with the exit
 # code that appears in the file NAME.end.

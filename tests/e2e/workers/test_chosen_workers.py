@@ -91,7 +91,7 @@ def test_run_does_not_start_without_the_requested_workers(site):
     assert "cannot start 2 worker processes: exited (status 3)" in outcome.out + outcome.err
 
 
-@pytest.mark.parametrize("how", ["", pytest.param(NO_FORK, marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("how", ["", NO_FORK], ids=len)
 def test_signals_to_the_whole_job_stop_and_cancel_it(site, how):
     with start(site, LARGE + how) as command:
         first, second = workers(command)
@@ -126,7 +126,6 @@ def late_secret(site):
     site.playbook(sh("cp draft late.j2"), {"file": file, "barrier": True}, sh(f"cat {dest}"))
 
 
-@pytest.mark.slow
 def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     argv = [HEADLESS, "apply", "site.yml", "--processes", "2", "-v"]
     command = PtyCommand(site.folder, argv, environment(site.folder))
@@ -139,7 +138,6 @@ def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     assert "hunter2" not in command.shown
 
 
-@pytest.mark.slow
 def test_live_lines_make_way_for_a_passphrase(site, late_secret):
     site.edit("site.yml", "cp draft", "until test -e go; do sleep 0.1; done; cp draft")
     command = on_terminal.start(site.folder, "apply", "site.yml", "--processes", "2")

@@ -257,7 +257,6 @@ asyncio.run(hold())
 """
 
 
-@pytest.mark.slow
 async def test_removes_the_scratch_of_a_killed_run_only(bench, tmp_path):
     args = {"src": write_archive(tmp_path / "a.tar", {"a": b""}), "dest": str(tmp_path / "out")}
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}

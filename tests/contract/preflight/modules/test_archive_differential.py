@@ -11,7 +11,6 @@ from preflight.errors import ModuleError
 from tests.support.folders import describe_tree, random_tree, write_tree
 
 pytestmark = [
-    pytest.mark.slow,
     pytest.mark.skipif(
         not all(map(shutil.which, ["bsdtar", "zip", "unzip"])), reason="needs bsdtar and zip"
     ),

@@ -70,7 +70,6 @@ def generate_line(rng, kind, data):
     return start + space.join([",".join(options), kind, data]).lstrip() + rng.choice(COMMENTS)
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason())
 async def test_agrees_with_sshd(bench, tmp_path):
     rng, file = random.Random(1), tmp_path / "keys"

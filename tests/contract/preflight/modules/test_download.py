@@ -167,7 +167,6 @@ async def test_rejects_invalid_params(bench, web, film, args, message):
         await bench.check("download", **{"url": web.url, "dest": str(film), **args})
 
 
-@pytest.mark.slow
 async def test_agrees_with_curl(bench, film):
     def locate(name):
         return str(film.with_name(name)), film.with_name(name)

@@ -148,7 +148,6 @@ class Recorder:
         return await self._builtin.module.apply(args, ctx)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("module", BUILTINS)
 async def test_every_form_of_a_value_gives_the_same_result(module, tmp_path, monkeypatch):
     builtin, valid = BUILTINS[module], samples(module)

@@ -226,7 +226,6 @@ async def test_works_with_real_pwsh(bench: Workbench, monkeypatch: pytest.Monkey
         await bench.apply("powershell", script="exit 256")
 
 
-@pytest.mark.slow
 async def test_option_with_a_url_stays_whole(
     bench: Workbench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -237,7 +236,6 @@ async def test_option_with_a_url_stays_whole(
     assert done.message == "|".join(args)
 
 
-@pytest.mark.slow
 async def test_wrapped_error_is_reported_whole(
     bench: Workbench, monkeypatch: pytest.MonkeyPatch
 ) -> None:

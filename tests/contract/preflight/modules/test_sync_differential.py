@@ -11,8 +11,6 @@ import pytest
 from preflight.errors import ModuleError
 from tests.support.folders import describe_tree, random_tree, read_tree, write_tree
 
-pytestmark = pytest.mark.slow
-
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "15"))
 # No capitals, as patterns deliberately ignore case.
 NAMES = ["a", "b", "ab", "a1", "cache", "x.tmp", ".x", "-n", "[a]", "a*", "it's $x", "ö ", "^"]

@@ -9,8 +9,6 @@ from preflight.modules.system_package import BUILTIN
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.rpm_archive import RpmArchive
 
-pytestmark = pytest.mark.slow
-
 # dnf's table must not cut or wrap this name.
 APP = "pfapp-with-a-name-that-is-much-too-long-for-a-narrow-column-of-the-table"
 

@@ -54,7 +54,6 @@ def test_required_params_and_safeguards_are_never_empty(module, args, param):
         bind({**args, param: ""}, BUILTINS[module].params)
 
 
-@pytest.mark.slow
 def test_variable_chooses_between_exclusive_params(tmp_path):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
     (tmp_path / "source").write_text("copied")

@@ -103,7 +103,6 @@ def test_other_modes_are_refused(text, message):
     assert known_mode(text) is None
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX modes")
 def test_modules_take_symbolic_modes(tmp_path):
     site = Site(tmp_path)

@@ -288,13 +288,11 @@ def in_ansible():
     return dict(zip(templates, json.loads(output), strict=True))
 
 
-@pytest.mark.slow
 def test_generated_templates_render_as_in_ansible(in_ansible):
     results = {text: (here(text), in_ansible[text]) for text in generated_templates()}
     assert {text: pair for text, pair in results.items() if pair[0] != pair[1]} == {}
 
 
-@pytest.mark.slow
 def test_templates_of_a_role_render_exactly_as_in_ansible(in_ansible):
     results = {text: (in_role(text), in_ansible[text]) for text in role_templates()}
     assert {text: pair for text, pair in results.items() if pair[0] != pair[1]} == {}
@@ -311,7 +309,6 @@ def test_header_gives_a_role_windows_line_endings():
     assert in_role("#jinja2: newline_sequence: '\\r\\n'\n{{ on }}\nb\n") == "True\r\nb\r\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("text", "released", "ansible", "advice", "advised"), DIFFERENCES)
 def test_listed_difference(in_ansible, text, released, ansible, advice, advised):
     assert (here(text), in_ansible[text], here(advised)) == (released, ansible, ansible)

@@ -50,7 +50,6 @@ FOREVER = "{% for _ in range(99999) %}"
     ],
     ids=lambda template: template[:50],
 )
-@pytest.mark.slow
 def test_expensive_template_is_refused(template):
     render_text("{{ 1 }}", SCOPE)  # imports Jinja
     tracemalloc.start()

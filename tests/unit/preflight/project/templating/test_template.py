@@ -212,7 +212,6 @@ def test_exponential_variable_growth_is_limited() -> None:
         render("{{ vars.v0 }}", Scope(vars={**doubling, "v30": "x" * 1000}))
 
 
-@pytest.mark.slow
 def test_lists_that_share_their_items_are_bounded() -> None:
     levels = range(12)
     shared: dict[str, object] = {f"v{n}": [f"{{{{ vars.v{n + 1} }}}}"] * 10 for n in levels}

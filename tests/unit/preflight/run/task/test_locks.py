@@ -98,7 +98,6 @@ async def test_a_waiting_task_holds_nothing():
         assert await waiter
 
 
-@pytest.mark.slow
 def test_other_processes_follow_the_same_rule():
     finished = subprocess.run([sys.executable, "-c", LOCKS_BETWEEN_PROCESSES], check=False)
     assert finished.returncode == 0
