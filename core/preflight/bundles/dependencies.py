@@ -200,7 +200,7 @@ class Dependencies:
             return
         if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
-        if not gets_full_path:  # the plugin may open it by the name as written
+        if not (gets_full_path or lookup.is_diverted(name)):  # the plugin may open it as written
             paths.add(_absolute(name, [self._plugin_folder]))
         is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
         if is_path or not DESTINATION_PARAM.search(keys[-1]):

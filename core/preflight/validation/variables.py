@@ -167,12 +167,14 @@ def _role_hint(playbook: Playbook, step: TaskSpec | Action, name: str) -> str:
 
 
 def _unread_files(playbook: Playbook, step: TaskSpec | Action, name: Warn) -> list[NamedWarning]:
-    """Return the warnings of that name about the variable files of the actions around a step."""
+    """Return the warnings of that name about the variable files that a step may depend on."""
     folders = [each.file.parent for each in (step, *step.actions)][:-1]  # the last is a playbook's
+    sees_other_roles = any(action.in_roles for action in step.actions)
     return [
         warning
         for warning in playbook.role_warnings
-        if warning.name is name and any(map(Path(warning.file).is_relative_to, folders))
+        if warning.name is name
+        and (sees_other_roles or any(map(Path(warning.file).is_relative_to, folders)))
     ]
 
 

@@ -13,7 +13,7 @@ from preflight.engine.preparation import prepare
 from preflight.project.playbook.discovery import find_playbooks
 from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.request import Request
-from tests.support.command import environment, preflight
+from tests.support.command import PLUGINS, environment, preflight
 from tests.support.git_server import git_server
 from tests.support.pages import files
 from tests.support.roles import ansible, ansible_inventory, renders, role, writes
@@ -351,6 +351,10 @@ def test_mistakes_are_explained(site):
     (error,) = (line for line in site.apply(code=2).splitlines() if "is not defined" in line)
     assert "/kiosk/defaults/main.yml:" in error
     assert "the action gets no variables from this file" in error
+    role(site, name="kiosk")
+    role(site, writes(site, "{{ page }}"), name="other")
+    site.playbook({"uses": "kiosk"}, {"uses": "other"})
+    assert "vars.page is not defined, and " in site.apply(code=2)
 
 
 def copies(site, name, **keys):
@@ -501,6 +505,44 @@ def test_a_role_that_lacks_its_file_does_not_send_the_inventory(site, task, name
     role(site, task(site, "../../hosts"))
     site.apply()
     assert site.read("hosts.out" if task is copies else "out") == site.read("hosts")
+
+
+def bundled(site, tmp_path):
+    site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
+    (bundle,) = (tmp_path / "stick").glob("*.zip")
+    with zipfile.ZipFile(bundle) as archive:
+        own = (name for name in archive.namelist() if name.startswith("files/"))
+        return bundle, b"".join(map(archive.read, own))
+
+
+def test_a_playbooks_own_file_wins_over_the_inventory(site, tmp_path):
+    inventory_named_hosts(site)
+    site.playbook(copies(site, "hosts"))
+    site.write("templates/hosts", "to render")
+    assert "if you mean that, write ./hosts" in site.apply(code=2)
+    site.write("files/hosts", "to copy")
+    site.playbook(copies(site, "hosts"), renders(site, "hosts"))
+    apply_strictly(site)
+    assert (site.read("hosts.out"), site.read("out")) == ("to copy", "to render")
+    bundle, content = bundled(site, tmp_path)
+    assert b"rosebud" not in content
+    site.write("hosts.out", "drifted")
+    site.run("apply", "--bundle", str(bundle), "-t", "here")
+    assert site.read("hosts.out") == "to copy"
+    site.playbook(copies(site, "./hosts"))
+    site.apply()
+    assert site.read("hosts.out") == site.read("hosts")
+
+
+def test_bundle_takes_no_inventory_for_a_plugins_param(site, tmp_path):
+    inventory_named_hosts(site)
+    plugin = "preflight-plugin-marker_file"
+    site.write(f"plugins/{plugin}", (PLUGINS / plugin).read_text()).chmod(0o755)
+    role(site, {"module": "marker_file", "params": {"path": "/marker", "content": "hosts"}})
+    site.write("roles/kiosk/files/hosts", "the role's own")
+    _, content = bundled(site, tmp_path)
+    assert b"the role's own" in content
+    assert b"rosebud" not in content
 
 
 def test_src_does_not_copy_a_template(site):

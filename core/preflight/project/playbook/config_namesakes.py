@@ -12,7 +12,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from preflight.project.playbook.model import Playbook, TaskFolders, TaskSpec
+from preflight.project.playbook.model import ROLE_FOLDERS, Playbook, TaskFolders, TaskSpec
 from preflight.project.root import project_of
 
 
@@ -21,9 +21,11 @@ def with_config_files(
 ) -> Playbook:
     """Return the playbook with ``config_files`` and ``hosts_file`` in each task that needs them."""
     project = project_of(playbook.path.parent)
-    hosts_name = ""
+    hosts_name, has_namesake = "", False
     if hosts_file and hosts_file.is_relative_to(project.resolve()):  # no search leaves the project
         hosts_name = hosts_file.relative_to(project.resolve()).as_posix()
+        beside = (hosts_file.parent / folder / hosts_file.name for folder in ROLE_FOLDERS)
+        has_namesake = any(map(os.path.exists, beside))
     found: dict[tuple[Path, ...], list[str]] = {}
     tasks: list[TaskSpec] = []
     for task in playbook.tasks:
@@ -35,8 +37,8 @@ def with_config_files(
                 found[files] = sorted(relative)
             if found[files]:
                 task = replace(task, config_files=found[files])
-            if hosts_name and task.is_in_role:
-                task = replace(task, hosts_file=hosts_name)
+        if hosts_name and (has_namesake or task.is_in_role):
+            task = replace(task, hosts_file=hosts_name)
         tasks.append(task)
     return replace(playbook, tasks=tasks)
 

@@ -82,6 +82,7 @@ class TaskFolders(list[Path]):
     actions: Mapping[Path, bool] = {}  # the folder of each action, and whether it is in ``roles``
     config_files: Sequence[str] = ()  # see TaskSpec; these are absolute
     hosts_file = ""  # likewise
+    subfolder = "files"  # of a role, for this task's sources
 
     def has_namesake(self, name: str) -> bool:
         """Return whether an action has ``name`` in its ``templates`` or ``files``."""
@@ -172,8 +173,8 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
 
     An ``always`` task is not skipped because of an earlier failure. ``config_files`` are those
     files of the project's configuration that have a namesake in one of the task's actions.
-    ``hosts_file`` is the inventory, if the task is in a role. Both are relative to the project, so
-    that they hold in a bundle too.
+    ``hosts_file`` is the inventory, if its bare name must not lead to it. Both are relative to the
+    project, so that they hold in a bundle too.
     """
 
     key: str
@@ -280,6 +281,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
             project = project_of(playbook.parent)
             folders.config_files = [os.path.abspath(project / name) for name in self.config_files]
         if self.hosts_file:
+            folders.subfolder = names[0]
             folders.hosts_file = os.path.abspath(project_of(playbook.parent) / self.hosts_file)
         return folders
 
@@ -336,21 +338,28 @@ def folders_for(name: str, folders: Sequence[Path]) -> Sequence[Path]:
 
     Such a match may be the inventory, with its passwords. A name in the ``templates`` of a role
     never means a file of the project. A name in the ``templates`` or ``files`` of any action never
-    means the project's inventory or configuration. In a role, no bare name means the inventory.
+    means the project's inventory or configuration. Instead of the task's ``hosts_file``, a bare
+    name means the file in the ``templates`` or ``files`` beside that.
     """
-    if not isinstance(folders, TaskFolders) or not folders.actions:
+    if not isinstance(folders, TaskFolders):
         return folders
     roles = [folder for folder, in_roles in folders.actions.items() if in_roles]
     name = name.replace("\\", "/")
-    if not (roles or folders.config_files) or bundled_name(name) or ".." in Path(name).parts:
+    is_guarded = folders.hosts_file or folders.config_files or roles
+    if not is_guarded or bundled_name(name) or ".." in Path(name).parts:
         return folders
     if any(packed.exists(role / "templates" / name) for role in roles):
         own = {action / each for action in folders.actions for each in ("", *ROLE_FOLDERS)}
         return [folder for folder in folders if folder in own or is_builtin_action(folder)]
-    avoided = [folders.hosts_file] if len(Path(name).parts) == 1 else []
     if folders.config_files and folders.has_namesake(name):
-        avoided += folders.config_files
-    return [each for each in folders if os.path.abspath(each / name) not in avoided]
+        config_files = folders.config_files
+        return [each for each in folders if os.path.abspath(each / name) not in config_files]
+    if "/" in (name.removeprefix("./") if roles else name):
+        return folders
+    return [
+        each / folders.subfolder if os.path.abspath(each / name) == folders.hosts_file else each
+        for each in folders
+    ]
 
 
 def is_role_folder(folder: Path, folders: Sequence[Path]) -> bool:

@@ -69,7 +69,7 @@ class SourceLookup(NamedTuple):
         is_typed = is_command_line(self.folders[0])
         if bundled_name(name) or (is_typed and packed.exists(fallback)):
             return fallback
-        if len(folders_for(name, self.folders)) < len(self.folders):  # it means an action's file
+        if self.is_diverted(name):
             return Path(os.path.abspath(resolve_source(name, self.folders)))
         # The current folder comes before the folders that 0.6.0 did not search.
         folders = without_role_folders(self.folders) if packed.exists(fallback) else self.folders
@@ -85,6 +85,10 @@ class SourceLookup(NamedTuple):
             )
         )
         return fallback
+
+    def is_diverted(self, name: str) -> bool:
+        """Return whether ``name`` is kept from a file of the project, such as the inventory."""
+        return folders_for(name, self.folders) != self.folders
 
     def with_full_paths(
         self,

@@ -23,8 +23,9 @@ def missing_source_hint(module: str, param: str, name: str, folders: Sequence[Pa
             return f"{cause}: {fix} as it is"
         return f"{cause}: write templates/{name} to use it as it is"
     if isinstance(folders, TaskFolders) and name == os.path.basename(folders.hosts_file):
-        path = Path(os.path.relpath(folders.hosts_file, next(iter(folders.actions)))).as_posix()
-        return f"; in a role, this name does not mean the inventory: if you mean that, write {path}"
+        start = next(iter(folders.actions), users_folder(folders))
+        path = Path(os.path.relpath(Path(folders.hosts_file).parent, start)).as_posix()
+        return f"; this name does not mean the inventory: if you mean that, write {path}/{name}"
     others = (each for each in _role_folders(name, folders) if each != users_folder(folders))
     searched = [str(folder) for folder in others if os.path.isdir(folder)]
     return f"; it is not in {' or '.join(searched)} either" if searched else ""
