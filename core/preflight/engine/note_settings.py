@@ -63,7 +63,8 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
     if is_script or request.health == "only":
         return None
     checkout = prepared.staged_from or await run_in_thread(
-        partial(read_checkout, project.folder, name, ReadFiles(prepared).include)
+        partial(read_checkout, project.folder, name, ReadFiles(prepared).include),
+        before_fork=True,  # of the workers
     )
     if prepared.staged_from:  # its own note, since the playbook's has a commit that can be compared
         name = f"a bundle of {prepared.playbook.path.name}"

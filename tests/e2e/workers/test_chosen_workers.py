@@ -33,6 +33,13 @@ def once(real=os.fork):
     return real()
 os.fork = once
 """
+LINGERING_THREADS = """
+import threading, time
+def run_and_linger(thread, run=threading.Thread.run):
+    run(thread)
+    time.sleep(0.5)
+threading.Thread.run = run_and_linger
+"""
 WORKER_EXITS = "worker.main = lambda: os._exit(3)"
 NO_INTERPRETER = NO_FORK + "processes.module_command = lambda _: ['/missing']"
 
@@ -73,6 +80,12 @@ def test_forked_workers_hold_no_file_of_the_run(site):
             assert worker.cmdline() == worker.parent().cmdline()
             assert not [file for file in worker.open_files() if ".preflight" in file.path]
             assert not [socket for socket in worker.net_connections("unix") if socket.laddr]
+
+
+def test_workers_are_forked_even_if_the_thread_that_asked_git_is_slow_to_exit(site):
+    with start(site, LARGE + LINGERING_THREADS) as command:
+        first, second = workers(command)
+        assert first.cmdline() == second.cmdline() == first.parent().cmdline()
 
 
 @pytest.mark.parametrize("fault", [SECOND_FORK_FAILS, WORKER_EXITS, NO_INTERPRETER], ids=len)
