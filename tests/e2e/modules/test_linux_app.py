@@ -525,7 +525,8 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
 
 
 def test_health_rule_and_status(exhibit):
-    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"kill $!; exit 0'"))
+    # Until it has become sleep, the forked shell still has the trap, and would swallow a TERM.
+    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"kill -KILL $!; exit 0'"))
     exhibit.deploy(state="stopped")
     build = 'größe "1\\n" %s'
     (exhibit.etc / "preflight/apps/show/build").write_text(f"{build}\n")
