@@ -345,7 +345,7 @@ async def test_ten_thousand_round_trips_leave_nothing_behind(tmp_path: Path) -> 
     harness = PluginHarness()
     async with harness.open():
         await harness.check(plugin)
-        session = harness.pool._sessions["demo", None]  # pyright: ignore[reportPrivateUsage]  # its tables
+        session = harness.pool._sessions["demo"]  # pyright: ignore[reportPrivateUsage]  # its tables
         machine = session.connection.peer.machine  # pyright: ignore[reportPrivateUsage]
         assert machine.pending == ()
         assert machine.serving == ()
