@@ -70,7 +70,7 @@ class Renderer:
     def __init__(self, scope: Scope, *, like_ansible: bool = False) -> None:
         self._like_ansible = like_ansible
         self._own_vars: Names = self._vars(scope)
-        self._visible_vars = self._with_shared(scope) if scope.in_roles else self._own_vars
+        self._visible_vars: Names = self._with_shared(scope)
         self.names: dict[str, object] = {
             "vars": WithAnsibleNames(self._visible_vars, scope),
             "facts": LazyMap(scope.facts, "facts"),
@@ -139,7 +139,7 @@ class Renderer:
 
         A called action builds on ``_own_vars``, so it does not inherit the latter.
         """
-        if not scope.shared:
+        if not (scope.shared and scope.in_roles):
             return self._own_vars
         own, shared = self._own_vars, LazyMap(scope.vars, "vars", VarResolver(self._var))
         names = dict.fromkeys([*own, *scope.vars])
