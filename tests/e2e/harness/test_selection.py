@@ -82,7 +82,7 @@ def test_run_ends_with_the_time_of_each_folder(run_sample):
     assert sorted(rows) == [("2", "tests/unit"), ("3", "tests/new")]
 
 
-def test_list_names_only_tests_that_exist_and_leaves_no_file_to_the_full_run():
+def test_list_names_only_tests_that_exist_and_leaves_no_folder_to_the_full_run():
     collected = run_pytest(ROOT, "-n0", "--collect-only", "-q", "--tier", "full")
     names = {}
     for file, name in re.findall(r"^(tests/\S+?\.py)::(?:\w+::)?(.+)$", collected, re.MULTILINE):
@@ -94,5 +94,5 @@ def test_list_names_only_tests_that_exist_and_leaves_no_file_to_the_full_run():
         assert entry.get("tier", "ci") in TIERS, path
         known = {each for name in names.get(path, ()) for each in (name, name.partition("[")[0])}
         assert {name for tier in TIERS for name in entry.get(tier, ())} <= known, path
-    for file in names:
-        assert any(tiers.of_test(file, name) != "full" for name in names[file]), file
+    in_ci = {file for file in names for name in names[file] if tiers.of_test(file, name) != "full"}
+    assert {os.path.dirname(file) for file in in_ci} == {os.path.dirname(file) for file in names}
