@@ -61,10 +61,9 @@ def visible_in(action: Action | None, variables: dict[str, object]) -> Visible:
     own |= fixed
     own = _overridden(own, [text for text in overrides if _name(text) in own])
     visible = variables | own
-    shared = {
-        name: value for role in roles for name, value in role.shared.items() if name not in visible
-    }
-    return Visible(visible | shared, frozenset([*own, *shared]), frozenset(shared))
+    others = next((role.shared for role in roles if role.shared), dict[str, object]())
+    shared = frozenset(others).difference(visible)
+    return Visible(others | visible, shared.union(own), shared)
 
 
 def every_value(variables: dict[str, object], tasks: Iterable[TaskSpec]) -> dict[str, object]:

@@ -126,6 +126,26 @@ class RoutedVars(Mapping[str, object]):
         return key in self._names
 
 
+class WithFallback(Mapping[str, object]):
+    """The ``own`` variables, and behind them the ``others``, which iteration leaves out."""
+
+    def __init__(self, own: Mapping[str, object], others: Mapping[str, object]) -> None:
+        self._own = own
+        self._others = others
+
+    def __getitem__(self, key: str) -> object:
+        return self._own[key] if key in self._own else self._others[key]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._own)
+
+    def __len__(self) -> int:
+        return len(self._own)
+
+    def __contains__(self, key: object) -> bool:
+        return key in self._own or key in self._others
+
+
 class ActionVars(Mapping[str, object]):
     """The variables inside an action: its inputs, shadowing the caller's variables.
 

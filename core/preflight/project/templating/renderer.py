@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
+from itertools import filterfalse
 from typing import NamedTuple, cast
 
 from jinja2 import Template, nodes
@@ -16,7 +17,13 @@ from preflight.project.templating.ansible_vars import WithAnsibleNames
 from preflight.project.templating.dialect import Dialect, Rewriter
 from preflight.project.templating.errors import wrap_errors
 from preflight.project.templating.filters import ON_DERIVED
-from preflight.project.templating.lazy import ActionVars, LazyMap, RoutedVars, VarResolver
+from preflight.project.templating.lazy import (
+    ActionVars,
+    LazyMap,
+    RoutedVars,
+    VarResolver,
+    WithFallback,
+)
 from preflight.project.templating.like_ansible import concat, with_final_newlines
 from preflight.project.templating.limits import BUDGET, Budget, bounded, check_length
 from preflight.project.templating.parser import (
@@ -141,9 +148,8 @@ class Renderer:
         """
         if not (scope.shared and scope.in_roles):
             return self._own_vars
-        own, shared = self._own_vars, LazyMap(scope.vars, "vars", VarResolver(self._var))
-        names = dict.fromkeys([*own, *scope.vars])
-        return RoutedVars(names, lambda name: own if name in own else shared)
+        shared = LazyMap(scope.vars, "vars", VarResolver(self._var))
+        return WithFallback(self._own_vars, shared)
 
     def _with_role(self, scope: Scope, role: RoleNames, outer: Names) -> Names:
         """Return the caller's variables, ``outer``, together with those of the roles.
@@ -156,12 +162,14 @@ class Renderer:
         for caller in callers:
             shadowed.update(caller.inputs.given, caller.inputs.defaults, caller.results)
         passed = (name for name in role.defined if name in shadowed or name in scope.inputs.given)
-        inside = role.own.union(passed, scope.shared if scope.in_roles else ())
+        inside = role.own.union(passed)
+        shared = scope.shared if scope.in_roles else ()
 
         outside = Renderer(replace(root, vars=scope.vars), like_ansible=self._like_ansible)
         of_target = outside._own_vars
         routed = RoutedVars(
-            of_target, lambda name: self._visible_vars if name in inside else of_target
+            of_target,
+            lambda name: self._visible_vars if name in inside or name in shared else of_target,
         )
         outside.names["vars"] = WithAnsibleNames(routed, scope)
         of_roles = LazyMap(scope.vars, "vars", VarResolver(self._var))
@@ -171,7 +179,7 @@ class Renderer:
                 return outer
             return of_roles if name in role.own else of_target
 
-        names = (name for name in scope.vars if name not in scope.shared)
+        names = filterfalse(scope.shared.__contains__, scope.vars)
         return RoutedVars(dict.fromkeys([*outer, *names]), route)
 
     def _var(self, text: str) -> object:
