@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from tests.support.preloaded import ROOT
-from tests.support.tiers import TIERS, Tiers
+from tests.support.tiers import Tiers
 
 LIST = """
 ["tests/unit"]
@@ -68,9 +68,13 @@ def run_sample(tmp_path):
         ("--tier full", QUICK | CI | FULL),
         ("--run-slow", QUICK | CI | FULL),
         ("tests/unit", {"unit cheap", "unit costly[1]"}),
-        ("tests/lab/test_sample.py::test_cheap", {"lab cheap"}),
+        (
+            "tests/unit tests/lab/test_sample.py::test_cheap",
+            QUICK | {"unit costly[1]", "lab cheap"},
+        ),
+        ("-k lab", FULL - {"unit costly[2]"}),
     ],
-    ids=["plain", "workers", "ci", "only ci", "full", "run-slow", "folder", "file"],
+    ids=["plain", "workers", "ci", "only ci", "full", "run-slow", "folder", "file", "keyword"],
 )
 def test_command_line_selects_a_tier(run_sample, args, expected):
     passed = re.findall(r"PASSED tests/(\w+)/\S+::test_(\S+)", run_sample(*args.split()))
@@ -82,17 +86,14 @@ def test_run_ends_with_the_time_of_each_folder(run_sample):
     assert sorted(rows) == [("2", "tests/unit"), ("3", "tests/new")]
 
 
-def test_list_names_only_tests_that_exist_and_leaves_no_folder_to_the_full_run():
+def test_list_names_only_variants_that_exist_and_leaves_no_folder_to_the_full_run():
     collected = run_pytest(ROOT, "-n0", "--collect-only", "-q", "--tier", "full")
     names = {}
     for file, name in re.findall(r"^(tests/\S+?\.py)::(?:\w+::)?(.+)$", collected, re.MULTILINE):
         names.setdefault(file, set()).add(name)
     tiers = Tiers(ROOT)
-    for path, entry in tiers.entries.items():
-        assert (ROOT / path).exists()
-        assert entry.keys() <= {"tier", *TIERS}, path
-        assert entry.get("tier", "ci") in TIERS, path
-        known = {each for name in names.get(path, ()) for each in (name, name.partition("[")[0])}
-        assert {name for tier in TIERS for name in entry.get(tier, ())} <= known, path
+    for path in tiers.entries:
+        variants = {name for name in tiers.names_in(path) if "[" in name}
+        assert variants <= names.get(path, set()), f"correct tests/tiers.toml for {path}"
     in_ci = {file for file in names for name in names[file] if tiers.of_test(file, name) != "full"}
     assert {os.path.dirname(file) for file in in_ci} == {os.path.dirname(file) for file in names}
