@@ -534,6 +534,14 @@ def test_a_playbooks_own_file_wins_over_the_inventory(site, tmp_path):
     assert site.read("hosts.out") == site.read("hosts")
 
 
+def test_a_playbook_in_a_subfolder_does_not_take_the_inventory_for_its_file(site):
+    inventory_named_hosts(site)
+    site.write("rooms/lobby.yml", json.dumps({"tasks": [copies(site, "hosts")]}))
+    site.write("rooms/files/hosts", "to copy")
+    assert "does not mean the inventory" in site.run("apply", "rooms/lobby.yml", code=2)
+    assert site.read("hosts.out") is None
+
+
 def test_bundle_takes_no_inventory_for_a_plugins_param(site, tmp_path):
     inventory_named_hosts(site)
     plugin = "preflight-plugin-marker_file"

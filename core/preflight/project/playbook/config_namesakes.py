@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Sequence
+from itertools import product
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -24,8 +25,8 @@ def with_config_files(
     hosts_name, has_namesake = "", False
     if hosts_file and hosts_file.is_relative_to(project.resolve()):  # no search leaves the project
         hosts_name = hosts_file.relative_to(project.resolve()).as_posix()
-        beside = (hosts_file.parent / folder / hosts_file.name for folder in ROLE_FOLDERS)
-        has_namesake = any(map(os.path.exists, beside))
+        places = product((hosts_file.parent, playbook.path.parent), ROLE_FOLDERS)
+        has_namesake = any(os.path.exists(Path(*place, hosts_file.name)) for place in places)
     found: dict[tuple[Path, ...], list[str]] = {}
     tasks: list[TaskSpec] = []
     for task in playbook.tasks:
