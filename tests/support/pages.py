@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import shutil
+import socket
 import subprocess
 import sys
 import tomllib
 from collections.abc import Iterator
+from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
 from tests.support.command import Outcome
 from tests.support.isolation import with_package_registry
+from tests.support.preloaded import PreloadedProcess, start_server
 from tests.support.pty_command import PtyCommand
 from tests.support.waiting import TIMEOUT_S
 
@@ -32,6 +36,8 @@ PAGES = [
 _BLOCK = re.compile(r"^( *)```(\w*)(?: file=(\S+))?[^\n]*\n(.*?)^\1```", re.M | re.S)
 _NAMED = re.compile(r"# (\w+\.yml)\b")
 _IN_TEXT = re.compile(r"`((?:preflight|preflight-tui|uv|pip|python) [^`\n…]+)`")
+_NEEDS_NO_SHELL = re.compile(r"preflight( [\w./=,:@-]+)+")
+_INSTALLED_PYTHON = "/srv/you/.local/share/uv/tools/preflight-tui/bin/python"
 
 # Gives the sandbox private copies of the folders that the pages use.
 _ENTER = """\
@@ -135,12 +141,17 @@ class Sandbox:
     def reset(self) -> None:
         """Empty the working directory and the other folders that commands write to."""
         for folder in (self.workdir, self._root / "tmp", self._root / "media/stick"):
-            shutil.rmtree(folder)
-            folder.mkdir()
+            for entry in folder.iterdir():  # the folder itself is mounted for the fork server
+                if entry.is_dir() and not entry.is_symlink():
+                    shutil.rmtree(entry)
+                else:
+                    entry.unlink()
         (self.workdir / ".git").mkdir()  # where the search for preflight.yml ends
 
     def run(self, command: str, folder: Path | None = None) -> Outcome:
         """Run a shell command without network access."""
+        if _NEEDS_NO_SHELL.fullmatch(command):
+            return self._run_preloaded(shlex.split(command)[1:], folder or self.workdir)
         result = subprocess.run(
             self._enter(folder or self.workdir, command, "--net"),
             env=self.env,
@@ -151,6 +162,23 @@ class Sandbox:
             check=False,
         )
         return Outcome(result.returncode, result.stdout, result.stderr)
+
+    @cached_property
+    def _server(self) -> socket.socket:
+        """A fork server of the sandbox's own installation."""
+        python = self._enter(self._root / "srv/clone", f'exec {_INSTALLED_PYTHON} "$@"', "--net")
+        return start_server([*python, "bash"], self.env)
+
+    def _run_preloaded(self, args: list[str], folder: Path) -> Outcome:
+        inside = Path("/") / folder.relative_to(self._root)
+        first = f"import socket; socket.sethostname({self.hostname!r})"
+        with PreloadedProcess(args, inside, self.env, first=first, server=self._server) as process:
+            try:
+                out, err = process.communicate(timeout=5 * TIMEOUT_S)
+            except BaseException:
+                process.kill()
+                raise
+            return Outcome(process.wait(), out.decode(), err.decode())
 
     def start_interactive(self, command: str) -> PtyCommand:
         """Start an interactive command on a pseudo-terminal."""

@@ -49,19 +49,23 @@ class PreloadedProcess:
         *,
         session: bool = False,
         first: str = "",
+        server: socket.socket | None = None,
     ) -> None:
-        """Start the command, optionally in a new ``session``, after running the code ``first``."""
+        """Start the command, optionally in a new ``session``, after running the code ``first``.
+
+        ``server`` is the result of :func:`start_server` for another installation.
+        """
         self.returncode: int | None = None
         self._control, theirs = socket.socketpair()
         pipes = [os.pipe() for _ in range(3)]
         self.stdin = os.fdopen(pipes[0][1], "wb")
         self.stdout, self.stderr = (os.fdopen(reads, "rb") for reads, _ in pipes[1:])
         fds = [theirs.fileno(), pipes[0][0], pipes[1][1], pipes[2][1]]
-        socket.send_fds(_loader(), [b"."], fds)
+        socket.send_fds(server or _loader(), [b"."], fds)
         theirs.detach()
         for end in fds:
             os.close(end)
-        request = [[HEADLESS, *args], str(folder), dict(env), session, first]
+        request = [list(args), str(folder), dict(env), session, first]
         self._control.sendall(json.dumps(request).encode() + b"\n")
         self.pid = self._read_int()
 
@@ -151,12 +155,16 @@ def _startup_variables(env: Mapping[str, str]) -> dict[str, str]:
 
 @cache
 def _loader() -> socket.socket:
-    """Start the fork server and return its socket."""
+    return start_server([sys.executable], usual())
+
+
+def start_server(python: Sequence[str], env: Mapping[str, str]) -> socket.socket:
+    """Start a fork server with the command ``python``, and return its socket."""
     ours, theirs = socket.socketpair()
     process = subprocess.Popen(
-        [sys.executable, "-m", __name__, str(theirs.fileno())],
+        [*python, "-m", __name__, str(theirs.fileno())],
         cwd=ROOT,
-        env=usual(),
+        env=env,
         stdin=subprocess.PIPE,  # Python inspects its streams at startup
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
@@ -237,7 +245,8 @@ def _serve(server: socket.socket) -> list[int]:
 def _start_command(control: socket.socket, streams: list[int]) -> None:
     """Fork the requested command. The parent stays behind to report its exit code."""
     with control, control.makefile("rb") as lines:
-        sys.argv, folder, env, session, first = json.loads(lines.readline())
+        args, folder, env, session, first = json.loads(lines.readline())
+        sys.argv = [HEADLESS, *args]
         sys.path[0] = str(Path(HEADLESS).parent)
         os.environ.clear()
         os.environ.update(env)
