@@ -19,10 +19,6 @@ class Advice(StrEnum):
     APPLY_IGNORING = "an apply with --ignore-warning {warning}"
     ASK_SUDO_PASSWORD = ", or add --ask-sudo-password"  # not a password
     CHOOSE_FOLDER = ", or choose another --dir"
-    EMPTY_FOLDER = (
-        "select this task with --tags, and pass "
-        "--ignore-warning folder_emptied,others_files_deleted"
-    )
     EXEC_AS_USER = ", or exec --become-user NAME"
     GO_BACK = "go back on purpose with --ignore-warning {warning}"
     GROUP_IS_SELECTED = ", which -t {name} selects"

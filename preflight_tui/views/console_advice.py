@@ -27,7 +27,6 @@ _NAMING = "name {name} among the variables on the Playbooks tab"
 _WAYS = {
     Advice.APPLY_IGNORING: "an apply that ignores the warning {warning}",
     Advice.ASK_SUDO_PASSWORD: ", or type it when a run asks",
-    Advice.EMPTY_FOLDER: "use the command line, as 'preflight help ignored_files_kept' explains",
     Advice.GO_BACK: f"to go back on purpose, {_IGNORING}",
     Advice.IGNORE_WARNING: _IGNORING,
     Advice.LEAVE_OUT_OF_APPLY: "mark the other machines at home for the same apply",

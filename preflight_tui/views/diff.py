@@ -120,4 +120,7 @@ def _lines(text: str | None, other: str | None) -> list[str]:
 def change_kind(change: Change) -> str:
     if change.before is None:
         return "new"
+    if change.moved_to:
+        moved = f"moved to {plain(change.moved_to)}"
+        return moved if change.after is None else f"changed, old version {moved}"
     return "removed" if change.after is None else "changed"

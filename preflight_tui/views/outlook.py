@@ -27,7 +27,8 @@ def is_waiting(event: TaskFinished | ItemFinished) -> bool:
 
 def deleted_paths(changes: Sequence[Change], outlook: Outlook) -> set[str]:
     changes = [] if outlook.behind_links else changes
-    return {change.path for change in changes if change.after is None}.union(outlook.deletes)
+    lost = (change for change in changes if change.after is None and not change.moved_to)
+    return {change.path for change in lost}.union(outlook.deletes)
 
 
 def deletion_count(changes: Sequence[Change], outlook: Outlook) -> str:

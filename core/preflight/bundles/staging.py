@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -43,6 +42,7 @@ from preflight.secrets.usage import secret_files
 from preflight.secrets.vault import Vault
 from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
+from preflight.system.git import NoAnswerError, ask_git
 from preflight.warnings import NamedWarning, Warn
 
 _PARTIAL_FILE = re.compile(
@@ -308,8 +308,6 @@ def _provenance(project: Path, files: Iterable[Path]) -> tuple[str, bool, str]:
 
 def _git(directory: Path, *args: str) -> str:
     try:
-        argv = ["git", "-C", str(directory), *args]
-        result = subprocess.run(argv, capture_output=True, text=True, check=False)
-    except OSError:
+        return ask_git(directory, *args).decode(errors="replace").strip()
+    except NoAnswerError:
         return ""
-    return result.stdout.strip() if result.returncode == 0 else ""

@@ -78,11 +78,15 @@ class Counts(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
-    """One difference found by a check. Text is shown as a diff; ``None`` means absent."""
+    """One difference found by a check. Text is shown as a diff; ``None`` means absent.
+
+    ``moved_to`` is the folder that keeps the old file, if it is not lost.
+    """
 
     path: str
     before: str | None = None
     after: str | None = None
+    moved_to: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Basis(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -240,7 +240,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         task that leaves out the change by itself can go on: see :meth:`WarningGate.decide`.
         """
         event = warning_event(warning, self.target.name, self.task)
-        if event.code in self.ignored_warnings or self.warning_gate.policy.is_ignored(event.code):
+        if self._ignores(event.code):
             return
         if self.on_warning is not None:
             self.on_warning(warning)
@@ -248,6 +248,17 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             self.emit(decided)
             if decided is event:
                 self.note(event.summary)
+
+    def mention(self, remark: NamedWarning, *, stops: bool = True) -> None:
+        """Report correct work in a plain line, unless the user ignores or forbids it by name."""
+        if self.warning_gate.policy.is_error(remark.name):
+            self.warn(remark, stops=stops)
+        elif not self._ignores(remark.name):
+            event = warning_event(remark, self.target.name, self.task)
+            self.emit(msgspec.structs.replace(event, level="info"))
+
+    def _ignores(self, name: str) -> bool:
+        return name in self.ignored_warnings or self.warning_gate.policy.is_ignored(name)
 
     def note(self, message: str) -> None:
         """Add a line about progress, such as a wait, to the task's error output."""

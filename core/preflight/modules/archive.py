@@ -28,7 +28,8 @@ there.
 - The task fails if `strip_components` gives two files the same name, or if nothing is left to
   unpack.
 - New entries get their mode from the archive, but only their owner may write to them. The setuid
-  and setgid bits are dropped. For existing files, the [rules of `sync`](sync.md#permissions) apply.
+  and setgid bits are dropped. An existing file [keeps its mode](sync.md#permissions), even if a new
+  archive packs it with another. To correct that, give the file a `file` task with a `mode`.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may hold a folder `__MACOSX`, and a tar file names that start with `._`.
   They are unpacked like any other, and a player may take `._intro.mp4` for a film. To leave them
@@ -93,7 +94,6 @@ from preflight.modules.archives.reading import (
     with_parents,
 )
 from preflight.modules.folders.comparison import Comparison, inspect_folder, scan_dest
-from preflight.modules.folders.lfs import is_pointer_file
 from preflight.modules.folders.update import update_folder
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.support.base import Applied, Diff, StateModule
@@ -119,7 +119,6 @@ from preflight.modules.support.params import (
 from preflight.modules.support.script_output import NEED, expect
 from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.sync import expect_apart, is_controller
-from preflight.modules.transfers.content import LFS_FIX, LFS_POINTER_SIZES
 from preflight.modules.transfers.deletion import (
     deletion_claims,
     expect_absolute,
@@ -147,7 +146,8 @@ from preflight.modules.transfers.tree import (
     stays_inside,
     without_excluded,
 )
-from preflight.sources.digests import file_digest
+from preflight.sources.digests import DIGESTS, file_digest
+from preflight.sources.lfs import Identity, pull_advice
 from preflight.system import packed
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
@@ -390,8 +390,9 @@ async def _locate(params: ArchiveParams, ctx: TaskContext) -> Archive:
         with source_file("src", name, ctx) as path:
             status = packed.stat(path)
             sha256 = await run_in_thread(partial(file_digest, path))
-            if status.st_size in LFS_POINTER_SIZES and is_pointer_file(str(path), sha256):
-                raise SourceError(f"{name} is only a Git LFS pointer: {LFS_FIX}", name)
+            if sha256 in DIGESTS.pointers:
+                problem = f"{name} is only a Git LFS pointer, and an archive needs its content"
+                raise SourceError(f"{problem}: {pull_advice([str(path)])}", name)
             listed = ListedFile(str(path), identity_of(status), sha256)
             return Archive(name, str(path), sha256, status.st_size, on_target=False, listed=listed)
     content = await remote_content(name, ctx)
@@ -492,6 +493,8 @@ def _item(member: Member, source: str) -> Item:
     entry = Entry(
         kind=member.kind, size=member.size, sha256=member.sha256, link=member.link, mode=member.mode
     )
+    if member.is_pointer:
+        entry.pointer = Identity(member.size, member.sha256)
     mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
     return Item(entry, source, mode if member.mode else None)
 
@@ -572,9 +575,6 @@ def _goal(params: ArchiveParams, archive: Archive, index: Index) -> Goal:
             message = f"cannot unpack {archive.name}: {exc}"
             raise ModuleError(message, obstacle=archive.name) from exc
 
-    def is_pointer(name: str, _sha256: str) -> bool:
-        return index[name].is_pointer
-
     keep, build = keep_patterns(params.keep, params.dest), archive.name if params.build else ""
     return Goal(
         params.dest,
@@ -585,7 +585,7 @@ def _goal(params: ArchiveParams, archive: Archive, index: Index) -> Goal:
         params.app,
         build,
         archive.name,
-        is_pointer,
+        is_archive=True,
     )
 
 

@@ -88,7 +88,7 @@ from typing import Literal, cast
 
 import msgspec
 
-from preflight.errors import ModuleError, PreflightError
+from preflight.errors import ModuleError, PreflightError, SourceError
 from preflight.events import Change
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import (
@@ -141,14 +141,11 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.transfers.content import (
-    LFS_FIX,
     Content,
     Digest,
     content_at,
     content_of,
     display_content,
-    is_lfs_pointer,
-    lfs_error,
     put_content,
 )
 from preflight.modules.transfers.digests import known_digest, remember_digest
@@ -172,6 +169,7 @@ from preflight.project.parsing.modes import known_mode, leaves_reading_open, par
 from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import is_private_mode, redact_content
+from preflight.sources.lfs import pull_advice, read_pointer
 from preflight.system import packed
 from preflight.warnings import NamedWarning, Warn
 
@@ -226,15 +224,24 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 
 
 class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
-    """The desired state of a file; ``content`` is ``None`` if the task does not manage it."""
+    """The desired state of a file; ``content`` is ``None`` if the task does not manage it.
+
+    If ``src`` is a Git LFS ``pointer``, the content is what that stands for, and cannot be read.
+    """
 
     path: str
     params: FileParams
     permissions: Permissions
     content: Content | None = None
+    pointer: Content | None = None
 
     def resolved(self, state: PathState) -> DesiredFile:
-        """Return the file with the number that a relative mode stands for on this target."""
+        """Return the file for this target, with a number in place of a relative mode.
+
+        A target that lacks the content of a pointer can only get the pointer itself.
+        """
+        if self.pointer and self.content and self.content.sha256 != state.sha256:
+            return msgspec.structs.replace(self, content=self.pointer, pointer=None).resolved(state)
         if self.permissions.relative_mode is None:
             return self
         new_mode = 0o755 if (self.content or EMPTY).executable else 0o644
@@ -283,9 +290,14 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
             return None
         return listed if await ctx.transfers.memory.ignores_file(listed.path) else None
 
-    @property
-    def is_pointer(self) -> bool:
-        return bool(self.params.src and self.content and is_lfs_pointer(self.content.data))
+    def lacking_message(self, state: PathState) -> str:
+        """Say so if the target needs content of which the controller has only a pointer."""
+        is_kept = self.params.create_only and state.kind != "missing"
+        listed = self.pointer and self.pointer.listed
+        if not listed or is_kept or (self.content or EMPTY).sha256 == state.sha256:
+            return ""
+        problem = f"{self.path} needs {self.params.src}, which is only a Git LFS pointer"
+        return f"{problem}: {pull_advice([listed.path])}"
 
     @property
     def has_private_source(self) -> bool:
@@ -307,7 +319,11 @@ class FileModule(StateModule[DesiredFile, PathState]):
         file = self.bind(args)
         if file.params.ensure == "absent":
             return file
-        return msgspec.structs.replace(file, content=await _desired_content(file.params, ctx))
+        content = await _desired_content(file.params, ctx)
+        if content and file.params.src and (real := read_pointer(content.data)):
+            stand_in = Content(sha256=real.sha256, size=real.size, private=content.private)
+            return msgspec.structs.replace(file, content=stand_in, pointer=content)
+        return msgspec.structs.replace(file, content=content)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Make the change, and start again if a small source is saved meanwhile."""
@@ -363,7 +379,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return _diff_absent(path, state)
         if state.is_held_back:
             return Diff(message=f"{path} is left alone, because your version is older")
-        file = file.resolved(state)
+        lacking, file = file.lacking_message(state), file.resolved(state)
         if file.params.create_only and not missing:
             file = msgspec.structs.replace(file, content=None)
             state = msgspec.structs.replace(state, unreadable=False)
@@ -372,9 +388,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         changes = file.permissions.diff(path, state, replaced=differs)
         if not (missing or differs):
             return Diff(changes=changes + diff_leftover(path, state))
-        is_real = differs and state.content != b"" and not is_lfs_pointer(state.content)
-        if is_real and file.is_pointer:
-            raise lfs_error(str(file.params.src), str(file.params.src), path)
+        if lacking and differs and state.content != b"" and not read_pointer(state.content):
+            raise SourceError(lacking, str(file.params.src))
         if not state.link:
             expect_writable(path, state)
         after = display_content(file.content or EMPTY)
@@ -405,6 +420,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Sequence[NamedWarning]:
+        if lacking := file.lacking_message(state):
+            return [Warn.LFS_POINTER.saying(lacking)]
         if not diff.steps:
             return []
         general = file.resolved(state).permissions.write_warnings(file.path, state, ctx)
@@ -428,10 +445,6 @@ class FileModule(StateModule[DesiredFile, PathState]):
     def _content_warnings(
         self, file: DesiredFile, state: PathState, ctx: TaskContext
     ) -> list[NamedWarning]:
-        if file.is_pointer:
-            return [
-                Warn.LFS_POINTER.saying(f"{file.params.src} is only a Git LFS pointer: {LFS_FIX}")
-            ]
         if file.has_private_source and not (state.private or is_windows(ctx)):
             problem = f"the source of {file.path} is private, but every account can read the copy"
             return [
@@ -645,7 +658,7 @@ async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContex
     if is_in_place:
         files.add(copy)
         return state
-    is_held_back = await files.holds_back(copy, str(file.params.src), file.path, ctx)
+    is_held_back = await files.holds_back(copy, ctx)
     return msgspec.structs.replace(state, is_held_back=is_held_back)
 
 

@@ -55,7 +55,7 @@ from preflight.interfaces.transfers import Savings
 from preflight.modules.apps.launcher import AppName
 from preflight.modules.folders.comparison import Comparison, compare, inspect_folder, scan_dest
 from preflight.modules.folders.ignored_files import IgnoredFiles
-from preflight.modules.folders.lfs import is_pointer_file
+from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.update import Updated, update_folder
 from preflight.modules.paths.permissions import Permissions
@@ -105,7 +105,6 @@ from preflight.modules.transfers.tree import (
 )
 from preflight.project.parsing.modes import RelativeMode, parse_mode
 from preflight.system import packed
-from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.threads import run_in_thread
 
 
@@ -121,6 +120,9 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     delete: bool = False
     """Removes whatever the source does not have, except for
     [films that a clone lacks](../transfers.md#films-that-git-ignores)."""
+    backup: bool = False
+    """[Moves](../transfers.md#backups) each file that it deletes or replaces to `DEST.saved`, for
+    30 days."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
@@ -178,14 +180,18 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         return await reconnecting(partial(self._inspect, params), ctx)
 
     async def _inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
-        with unwrap_exception_group():
-            async with asyncio.TaskGroup() as group:
-                reading = group.create_task(_read_source(params, ctx))
-                goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
-                if goal.lists_by_source:
-                    await asyncio.wait([reading])
-                dest = await scan_dest(goal, ctx)
-        source = reading.result()
+        reading = asyncio.create_task(_read_source(params, ctx))
+        goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
+
+        async def list_dest() -> Tree:
+            if goal.lists_by_source:
+                await reading
+            return await scan_dest(goal, ctx)
+
+        # Neither error cancels the other task, or the report would tell of a stopped command.
+        listing = asyncio.create_task(list_dest())
+        await asyncio.gather(reading, listing, return_exceptions=True)
+        source, dest = reading.result(), listing.result()
         _refuse_dangerous(params, source, dest, ctx)
         ignored = None
         if params.src and not params.build:
@@ -270,6 +276,8 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
 async def _stage(
     params: SyncParams, source: Tree, ctx: TaskContext, found: Comparison, *, may_reread: bool
 ) -> Tree:
+    if found.pointers:  # the folder has lost such a file since the check
+        raise lacking_error(found.goal, found.pointers)
     folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
     files, old, postponed = found.plan.files, found.old_files, found.goal.postponed
     staging = Staging(params.dest, folder, files, ctx, remote=remote, old=old, postponed=postponed)
@@ -285,8 +293,7 @@ async def _stage(
         read = partial(read_again, source, sent(), is_build=params.build, deletes=deletes)
         if may_be_saved and (saved := await run_in_thread(read)):
             now = await _read_source(params, ctx)
-            if complete := with_new_files(saved, now, is_build=params.build):
-                raise FilesSavedError(complete) from exc
+            raise FilesSavedError(with_new_files(saved, now, is_build=params.build)) from exc
         raise
     return staged
 
@@ -295,7 +302,6 @@ def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
     keep = keep_patterns(params.keep, params.dest)
     origin = params.src or params.remote_src or ""
     build = origin if params.build else ""
-    is_pointer = is_pointer_file if params.src else None
     return Goal(
         params.dest,
         select,
@@ -305,7 +311,7 @@ def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
         params.app,
         build,
         origin,
-        is_pointer,
+        backup=params.backup,
     )
 
 
@@ -416,13 +422,16 @@ def _trial(machine: Machine) -> Trial:
 def _effects(args: Args) -> Effects:
     verb = "replaces" if args.get("delete") is True else "edits"
     dest = on_path(verb, args.get("dest"), excludes(args))
+    if dest and args.get("backup") is True:
+        dest += on_path("edits", dest[0].path.rstrip("/\\") + ".saved")
     return Effects(dest + on_path("reads", args.get("remote_src")), claims=deletion_claims(args))
 
 
 def _intent(args: Args) -> str:
     intent = f"copy {args.get('src') or args.get('remote_src')} to {args.get('dest')}"
     deletion = " and delete the rest there" if args.get("delete") else ""
-    return with_permissions(intent + deletion, args)
+    backup = ", with a backup" if args.get("backup") else ""
+    return with_permissions(intent + deletion + backup, args)
 
 
 BUILTIN = Builtin(

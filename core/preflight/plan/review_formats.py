@@ -14,7 +14,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
-VERSION = 7
+VERSION = 8
 
 # An approval binds every field of a task, of its actions and of its host, except these.
 EXEMPT_IN_TASK = frozenset(
@@ -49,6 +49,7 @@ class Format(NamedTuple):
     removed_contents: bool  # each file in a folder that is removed whole
     excluded_sources: bool  # the files of a source folder that the task leaves out
     new_programs: bool  # the existing files of a folder that become executable
+    lfs_content: bool  # the content that a Git LFS pointer stands for, and not its own text
 
     @classmethod
     def of(cls, version: int) -> Format:
@@ -61,6 +62,7 @@ class Format(NamedTuple):
             removed_contents=version in (5, 6),
             excluded_sources=version <= 6,
             new_programs=version >= 7,
+            lfs_content=version >= 8,
         )
 
     def warnings(self) -> list[NamedWarning]:

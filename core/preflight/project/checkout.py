@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import hashlib
 import os
-import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -16,12 +15,11 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.project.inventory.variable_files import FOLDERS
+from preflight.system.git import NoAnswerError, ask_git
 
 _TIMEOUT_S = 5.0
 _MAX_COMMITS = 20_000  # a longer history is treated like that of a shallow clone
 _ORIGIN = "refs/remotes/origin/"
-# A Git hook that starts us sets these for its own repository.
-_HOOK_VARIABLES = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
 
 
 class Checkout(msgspec.Struct, frozen=True, kw_only=True):
@@ -207,14 +205,6 @@ def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
 def _git(project: Path, *args: str) -> str | None:
     """Return the output of a command, or ``None`` if it fails."""
     try:
-        result = subprocess.run(
-            ["git", "--no-optional-locks", "-C", str(project), *args],
-            env={name: value for name, value in os.environ.items() if name not in _HOOK_VARIABLES},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            timeout=_TIMEOUT_S,
-            check=True,
-        )
-    except (OSError, subprocess.SubprocessError):
+        return ask_git(project, *args, timeout_s=_TIMEOUT_S).decode("utf-8", "backslashreplace")
+    except NoAnswerError:
         return None
-    return result.stdout.decode("utf-8", "backslashreplace")

@@ -25,6 +25,7 @@ from preflight.sources.digest_cache import (
     load_digests,
     save_digests,
 )
+from preflight.sources.lfs import Identity, read_pointer
 from preflight.system import packed
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 
@@ -53,9 +54,10 @@ class Coverage(NamedTuple):
     modes: bool = False  # whether each file is executable
     links: bool = False  # the content of linked folders
     select: Callable[[Path], Collection[str] | None] | None = None  # the only names that count
+    pointers: bool = False  # a Git LFS pointer counts as the content that it stands for
 
 
-NAMES_AND_CONTENT = Coverage()
+NAMES_AND_CONTENT = Coverage(pointers=True)
 
 
 class _CancellableFile(io.FileIO):
@@ -73,6 +75,8 @@ class SourceDigests:
         self._stored: dict[str, Entries] = {}  # by folder
         self._unsaved: set[str] = set()
         self._locks: dict[str, threading.Lock] = {}
+        self.pointers: dict[str, Identity] = {}
+        """What each Git LFS pointer among the hashed files stands for, by its own digest."""
 
     def of(self, path: str, status: os.stat_result) -> str:
         """Return the SHA-256 of a regular file in hex. Blocks, and raises ``OSError``."""
@@ -90,7 +94,10 @@ class SourceDigests:
             if status.st_size > _SMALL_BYTES:
                 digest = self._large_file_digest(path, signature, store=is_stable)
             else:
-                digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
+                data = Path(path).read_bytes()
+                digest = hashlib.sha256(data).hexdigest()
+                if content := read_pointer(data):
+                    self.pointers[digest] = content
             if is_stable or status.st_size > _SMALL_BYTES:
                 self._current[path] = signature, digest
             return digest
@@ -256,7 +263,10 @@ def _digest(
         if stat.S_ISDIR(status.st_mode):
             return _folder_digest(path, coverage, outer, signatures, files, only=only)
         is_executable = coverage.modes and bool(outer) and status.st_mode & stat.S_IXUSR
-        digest = DIGESTS.of(path, status) + (" executable" if is_executable else "")
+        digest = DIGESTS.of(path, status)
+        if coverage.pointers and digest in DIGESTS.pointers:
+            digest = DIGESTS.pointers[digest].sha256
+        digest += " executable" if is_executable else ""
         if files is not None and outer:
             files[path] = digest if status.st_mode & stat.S_IROTH else ""
     except (OSError, ValueError):

@@ -11,33 +11,23 @@ import math
 import os
 import secrets
 import threading
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 from typing import Literal
 
 import msgspec
 
-from preflight.sources.git_ignored import (
-    Ignored,
-    IgnoredIn,
-    find_ignored,
-    find_ignored_in,
-    is_in_repository,
-)
+from preflight.sources.git_ignored import Ignored, IgnoredIn, find_ignored, find_ignored_in
 from preflight.system import packed
 from preflight.system.atomic import atomic_write
+from preflight.system.git import work_tree_of
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
 from preflight.system.threads import run_in_thread
 
 BUNDLED_ORIGIN = ".preflight-origin"
 """A bundle has no repository, so a source folder from Git has its :class:`Origin` in this file."""
-
-_DATED_VERSIONS = 10  # of one file
-
-FirstApplied = dict[str, dict[str, int]]
-"""By file and version, the Unix time in ms at which a checkout first applied it to any target."""
 
 
 class Origin(msgspec.Struct, frozen=True, kw_only=True):
@@ -59,13 +49,6 @@ class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
     source_stamp: str = ""  # a digest of such a source and its files' times, at the last apply
     file_stamps: dict[str, str] = {}  # the like for each ``file`` task's source in such a folder
     is_synced: bool = True  # false while only ``file`` tasks have applied to the folder
-
-
-class _DatedSource(msgspec.Struct, frozen=True, kw_only=True):
-    """The ignored files of one source folder. A file format."""
-
-    version: Literal[1] = 1
-    files: FirstApplied
 
 
 class SyncMemory:
@@ -109,7 +92,7 @@ class SyncMemory:
 
     def is_in_git(self, source: str) -> bool:
         """Return whether a folder lies in a work tree. That a bundle does so means nothing."""
-        return self._folder is not None and is_in_repository(source)
+        return self._folder is not None and work_tree_of(source) is not None
 
     def checkout_id(self, *, create: bool) -> str:
         """Return the random name of this checkout, or nothing if it has none.
@@ -155,33 +138,6 @@ class SyncMemory:
                 _make_folder(self._folder)
                 atomic_write(self._folder / _file_name(target, dest), msgspec.json.encode(synced))
 
-    def first_applied(self, source: str) -> FirstApplied:
-        """Return the times of the files in the folder ``source``."""
-        if self._folder:
-            with suppress(OSError, ValueError, msgspec.DecodeError):
-                data = _dates_file(self._folder, source).read_bytes()
-                return msgspec.json.decode(data, type=_DatedSource).files
-        return {}
-
-    def date(self, source: str, versions: Mapping[str, str], now: int) -> dict[str, int]:
-        """Return when each file's version was first applied, which is ``now`` for a new one."""
-        if not (self._folder and versions):
-            return {}
-        with suppress(OSError, ValueError):
-            _make_folder(self._folder)
-            with file_lock(self._folder):  # the workers of a run all date the same versions
-                files = self.first_applied(source)
-                new = [name for name in versions if versions[name] not in files.get(name, ())]
-                for name in new:
-                    dated = [*files.get(name, {}).items(), (versions[name], now)]
-                    files[name] = dict(dated[-_DATED_VERSIONS:])
-                if new:
-                    left = {name: files[name] for name in files if Path(source, name).exists()}
-                    data = msgspec.json.encode(_DatedSource(files=left))
-                    atomic_write(_dates_file(self._folder, source), data)
-            return {name: files[name][version] for name, version in versions.items()}
-        return {}
-
     def origin_to_bundle(
         self, source: Path, names: Collection[str], *, even_if_whole: bool
     ) -> bytes:
@@ -207,13 +163,6 @@ def _make_folder(folder: Path) -> None:
     if not folder.is_dir():
         folder.parent.mkdir(exist_ok=True)
         ensure_private_directory(folder)
-
-
-def _dates_file(folder: Path, source: str) -> Path:
-    """Name a source from its project, so that the checkout can be moved."""
-    path, project = Path(source).resolve(), folder.parent.parent.resolve()
-    name = path.relative_to(project) if path.is_relative_to(project) else path
-    return folder / f"source-{_file_name('', str(name))}"
 
 
 def _file_name(target: str, dest: str) -> str:

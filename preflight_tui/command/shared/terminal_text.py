@@ -49,6 +49,7 @@ class TerminalView:
         self._script: OneTask | None = None
         self._name_width = 0
         self._has_printed = False
+        self._remarks: set[str] = set()
 
     def __call__(self, event: Event) -> None:
         event = self._own_scripts.describe(event)
@@ -75,6 +76,10 @@ class TerminalView:
                 self._warn(event)
             case Diagnostic(level="error") if event.code:
                 pass  # the report has it
+            case Diagnostic(level="info") if event.code:  # once for all targets
+                if event.summary not in self._remarks:
+                    self._remarks.add(event.summary)
+                    self._print(self._layout(terminal_size()[0]).wrap(plain(event.summary)))
             case Diagnostic():
                 label = [("error: ", "failed")] if event.level == "error" else []
                 first = [*self._prefix(event), *label, (plain(event.summary), "")]

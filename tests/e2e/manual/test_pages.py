@@ -36,6 +36,7 @@ EXCLUDED = {
     r"(uv lock --script|pip) .*": "needs a package registry",
     r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
     r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
+    r"git (lfs |add \.(gitattributes|lfsconfig)|.*/mnt/nas/).*": "see modules/test_git_lfs.py",
     r"preflight (apply cms.yml|stage cms.yml .*|plugin run cms .*|apply .* key.txt)": (
         "needs a CMS; see ssh/test_cms_plugin.py"
     ),

@@ -117,13 +117,11 @@ def test_memory_lets_a_checkout_delete_the_film_that_it_has_applied(clone):
     assert read_tree(clone.films).keys() == {"a.mp4", "playlist"}
 
 
-@pytest.mark.parametrize("remembers", [True, False])
-def test_memory_dates_a_version_that_was_only_tried_elsewhere(clone, remembers):
-    if remembers:
-        clone.restore_memory()
+def test_dates_in_note_and_memory_no_longer_decide(clone):
+    clone.restore_memory()
     write_tree(clone.folder / "films", {"a.mp4": b"trial", "b.mp4": b"bee"})
-    clone.sync("films", code=1 if remembers else 0)
-    assert read_tree(clone.films)["a.mp4"] == (b"two" if remembers else b"trial")
+    clone.sync("films")
+    assert read_tree(clone.films)["a.mp4"] == b"trial"
 
 
 @pytest.mark.skipif(not is_isolated(), reason="a checkout's ID covers its path, which was in /run")

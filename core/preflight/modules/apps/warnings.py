@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence, Set
 
 from preflight.advice import Advice
 from preflight.modules.apps.manifest import Manifest
-from preflight.modules.apps.saved import Saving
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.goal import Goal, Items
 from preflight.modules.transfers.plan import SyncPlan
@@ -16,10 +15,10 @@ from preflight.warnings import NamedWarning, Warn
 _MAX_NAMED = 10
 
 
-def saving_warning(verb: str, names: Sequence[str], saving: Saving) -> NamedWarning:
-    loss = ", in place of older copies" if saving.outdated else ""
+def saving_warning(verb: str, names: Sequence[str], root: str, *, replaces: bool) -> NamedWarning:
+    loss = ", in place of older copies" if replaces else ""
     return Warn.APP_EDITS_SAVED.saying(
-        f"files that were written on the target {verb} to {saving.root}{loss}: {_some(names)}; "
+        f"files that were written on the target {verb} to {root}{loss}: {_some(names)}; "
         "list in keep those that should stay, or else "
         f"{Advice.IGNORE_WARNING.format(warning=Warn.APP_EDITS_SAVED)}"
     )

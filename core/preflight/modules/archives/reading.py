@@ -22,9 +22,9 @@ from typing import IO, NamedTuple, cast
 import msgspec
 
 from preflight.modules.archives.zip_streams import open_member
-from preflight.modules.transfers.content import is_lfs_pointer
 from preflight.modules.transfers.tree import MAX_DEPTH, Kind, parent_of, without_dots
 from preflight.sources.digest_cache import load_digests, save_digests
+from preflight.sources.lfs import read_pointer
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
 from preflight.text import format_bytes
@@ -194,7 +194,7 @@ def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Memb
         while block := stream.read(_BLOCK_BYTES):
             stop_if_cancelled()
             digest.update(block)
-            if len(block) == member.size and is_lfs_pointer(block):
+            if len(block) == member.size and read_pointer(block):
                 member = member._replace(is_pointer=True)
             if file:
                 file.write(block)

@@ -15,10 +15,10 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.transfers import Part, Savings
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
-from preflight.modules.apps.saved import plan_saving
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
-from preflight.modules.folders.lfs import check_pointers
+from preflight.modules.folders.lfs import allow_pointers, lacking_content
+from preflight.modules.folders.saving import SavedFiles, plan_savings
 from preflight.modules.paths.inspection import link_warnings
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.support.base import Diff
@@ -69,9 +69,11 @@ class Comparison(NamedTuple):
     permissions: Permissions
     plan: SyncPlan
     build: BuildState | None
-    moved: dict[str, str]  # see find_moved; filled in only if space is short
+    moved: dict[str, str]  # see find_moved; filled in only if space or content is lacking
     old_digests: set[str]  # of the files in dest, as far as they are known
     not_executable: list[str]  # the programs that the plan has to leave so
+    pointers: Items  # the files to copy for which the source has only a Git LFS pointer
+    saved: SavedFiles = SavedFiles()  # filled in only by the first comparison
 
     @property
     def installed(self) -> Manifest | None:
@@ -88,12 +90,12 @@ class Comparison(NamedTuple):
             return Diff()
         if not self.dest.writable:
             raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
-        expect_room(path, self.dest, plan, self.moved)
+        expect_room(path, self.dest, plan, self.moved, self.saved.advice_to_empty)
         sizes = plan.bytes_to_send(self.old_digests) if uploads else {}
         updates = {part for name, part in plan.steps.moves.items() if name in self.dest.entries}
         return Diff(
             changes=changes,
-            implied=plan.implied_owner(),
+            implied=plan.implied_owner() + self.saved.changes,
             essential=plan.essential_changes(),
             stamps=plan.stamps,
             message=message,
@@ -159,7 +161,13 @@ async def inspect_folder(
         dest, installed = await _find_installed(goal, goal.app, dest, ctx)
     dest.writable = dest.writable or _is_yet_to_be_prepared(goal, dest, ctx)
     found = await compare(goal, dest, permissions, installed, ctx)
-    await _check_source(found, ctx)
+    check_emptying(goal, dest, found.plan.steps, ctx)
+    if found.pointers:
+        await allow_pointers(goal, found.pointers, dest, found.plan.steps, ctx)
+        goal = goal._replace(copied_pointers=frozenset(found.pointers))
+        found = await compare(goal, dest, permissions, installed, ctx)
+    for warning in overwrite_warnings(goal, found.plan.steps.moves.keys() & dest.entries, ctx):
+        ctx.warn(warning)
     if installed:
         items = goal.select(dest)
         of_others = managed_by_others(goal, items, dest, ctx) if installed.is_empty else set[str]()
@@ -171,9 +179,7 @@ async def inspect_folder(
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
     # This comes before an apply too, so that as an error it stops the change.
-    if goal.app and (edits := await found.edits_at_risk(found.plan.steps, ctx)):
-        saving = await plan_saving(goal, dest, edits, ctx)
-        ctx.warn(saving_warning("would move" if ctx.dry_run else "move", edits, saving))
+    saved = await plan_saving(found, found.plan, "would move" if ctx.dry_run else "move", ctx)
     if goal.delete:
         for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
             ctx.warn(warning)
@@ -194,7 +200,16 @@ async def inspect_folder(
                 "and their reader as owner, or run chmod o+rX in the source if that is intended"
             )
         )
-    return found
+    return found._replace(saved=saved)
+
+
+async def plan_saving(now: Comparison, plan: SyncPlan, verb: str, ctx: TaskContext) -> SavedFiles:
+    """Make ``plan`` save what it must of the folder as it is ``now``. Warns of an app's edits."""
+    edits = await now.edits_at_risk(plan.steps, ctx) if now.goal.app else []
+    saved = await plan_savings(now.goal, now.dest, plan, edits, ctx)
+    if edits:
+        ctx.warn(saving_warning(verb, edits, saved.root, replaces=bool(saved.older_copies)))
+    return saved
 
 
 def _is_yet_to_be_prepared(goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
@@ -203,15 +218,6 @@ def _is_yet_to_be_prepared(goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
     places = [folder] if dest.exists else [folder, *containers(folder)]
     is_prepared = any(change.path and change.resource in places for change in ctx.unapplied)
     return is_prepared and not ctx.transfers.has_old_review
-
-
-async def _check_source(found: Comparison, ctx: TaskContext) -> None:
-    """Raise if the checkout lacks the real files, and warn of undoing another task."""
-    goal, dest, steps = found.goal, found.dest, found.plan.steps
-    check_emptying(goal, dest, steps, ctx)
-    await check_pointers(goal, dest, found.plan, ctx)
-    for warning in overwrite_warnings(goal, steps.moves.keys() & dest.entries.keys(), ctx):
-        ctx.warn(warning)
 
 
 def not_executable_warning(path: str, names: list[str]) -> NamedWarning:
@@ -302,11 +308,13 @@ async def compare(
         plan.spare(managed_by_others(goal, all_items, dest, ctx) | goal.kept)
     plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
-    moved = await find_moved(dest, plan, ctx) if is_short(dest, plan) else {}
+    cannot_copy = is_short(dest, plan) or lacking_content(items, plan.steps)
+    moved = await find_moved(dest, plan, ctx) if cannot_copy else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes
         plan.rename_in_place(moved)
     left = [name for name in programs if name not in fixed]
-    return Comparison(goal, dest, permissions, plan, build, moved, old_digests, left)
+    pointers = lacking_content(items, plan.steps)
+    return Comparison(goal, dest, permissions, plan, build, moved, old_digests, left, pointers)
 
 
 async def find_differing(goal: Goal, dest: Tree, ctx: TaskContext) -> dict[str, str]:

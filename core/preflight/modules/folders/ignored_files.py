@@ -1,16 +1,16 @@
 """Keep one checkout from undoing what another has done to the films that Git ignores.
 
+These guards are frozen: a gap in them is closed by Git LFS or ``backup``, and not by another case.
+
 The rule: a checkout deletes only a version that it has applied. If it has a version that another
-checkout has replaced or removed, ``undoing.py`` decides. Two records supply the facts. Only an
-apply adds to them, even one that changes nothing:
+checkout has replaced or removed on this target, ``undoing.py`` decides. Two records supply the
+facts. Only an apply adds to them, even one that changes nothing:
 
 - The target's note has the history of each ignored file. A log that the player wrote is not in it,
   and is deleted. Nor is a film that was copied there by hand, so a checkout that lacks films moves
   such files to ``FOLDER.saved``. Where there is no note yet, any ignored file may be a film.
 - The checkout's memory has the version of each ignored file that its source and the folder shared
   at an apply. So a colleague who has the same films can remove one without having uploaded it.
-  It also has the time at which each version was first applied to any target. The note keeps that
-  time too, so a version that was only tried elsewhere can be told from a new one.
 
 If source, folder and memory agree, the note is neither read nor written.
 
@@ -29,15 +29,14 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
-from preflight.modules.apps.saved import Saving, plan_saving
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
+from preflight.modules.folders.saving import SavedFolder
 from preflight.modules.folders.undoing import (
-    goes_back_on_purpose,
+    holds_back_files,
+    kept_remark,
     named,
     not_noted_warning,
-    of_removal,
-    of_replacement,
 )
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.transfers.deletion import is_content, is_placeholder
@@ -47,19 +46,19 @@ from preflight.modules.transfers.hashing import fill_digests
 from preflight.modules.transfers.names import fold_name
 from preflight.modules.transfers.other_tasks import managed_by_others, set_by_others
 from preflight.modules.transfers.tree import Tree
-from preflight.notes.ignored_files import (
+from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
     FolderNote,
+    Histories,
     History,
     note_key,
-    now_ms,
+    read_folder_note,
     version_of,
     write_folder_note,
 )
-from preflight.notes.ignored_folder import Stored, read_stored
 from preflight.sources.digests import DIGESTS
-from preflight.sources.git_ignored import ANY_NAME, Ignored
+from preflight.sources.git_ignored import ANY_NAME, Ignored, find_in_lfs
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
@@ -83,7 +82,7 @@ class IgnoredFiles:
         self._ignored: Ignored | None = None  # of the source, folded; None if Git does not have it
         self._whole: IgnoredFolder | None = None  # if Git ignores all of the source
         self._changes_content = False
-        self._note: Stored | None = None  # until it is read
+        self._note: FolderNote | None = None  # until it is read
         self._removable: dict[str, str] = {}  # the versions that delete may remove, by name
         self._superseded: set[str] = set()  # by another checkout, so our memory of them is void
         self.set_aside = frozenset[str]()
@@ -120,8 +119,11 @@ class IgnoredFiles:
     async def _kept_from_upload(self, ctx: TaskContext) -> frozenset[str]:
         older = await self._older_versions(ctx)
         removed = {name for name, history in older.items() if history.version == REMOVED}
-        kept = of_replacement(self._goal, older.keys() - removed).settle(ctx)
-        return kept | of_removal(self._goal, removed).settle(ctx)
+        kept = frozenset[str]()
+        for names in older.keys() - removed, removed:
+            if holds_back_files("sync", names, self._goal.path, ctx, are_removed=names is removed):
+                kept |= names
+        return kept
 
     async def _older_versions(self, ctx: TaskContext) -> dict[str, History]:
         """Return the uploads whose version another checkout has replaced or removed."""
@@ -132,14 +134,10 @@ class IgnoredFiles:
         if not uploads or not (note := (await self._read_note(ctx)).histories):
             return {}
         own = await self._checkout_id(create=False)
-        first_applied = await run_in_thread(partial(self._memory.first_applied, self._source.root))
-        in_source = self._spelling_in_source()
         older: dict[str, History] = {}
         for name in uploads:
             history, version = note.get(self._key(name)), version_of(differing[name])
-            applied = self._applied.get(self._fold(name))
-            times = first_applied.get(in_source.get(self._fold(name), name), {})
-            if history and history.is_undone_by(version, own, applied, times):
+            if history and history.is_undone_by(version, own, self._applied.get(self._fold(name))):
                 older[name] = history
         if older:  # a default that a later task overwrites is not uploaded
             items = self._goal.select(self._dest)
@@ -151,7 +149,7 @@ class IgnoredFiles:
         if not surplus:
             return frozenset()
         note = await self._read_note(ctx)
-        if_unlisted = _DOUBTFUL if note.files is None else None
+        if_unlisted = None if note.is_complete else _DOUBTFUL
         histories = {
             name: history
             for name in surplus
@@ -166,12 +164,17 @@ class IgnoredFiles:
             if ignored := await self._ask_git(doubtful):
                 kept -= doubtful - ignored.names
                 problem = ignored.problem
-            elif note.files is None:  # there is no repository to ask, as in a bundle
+            elif not note.is_complete:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
-        if kept:
-            is_known = kept.isdisjoint(doubtful)
-            ctx.warn(_kept_warning(self._goal, kept, problem, is_known=is_known))
+        self.set_aside = await self._moved_to_lfs(kept)
+        if kept := kept - self.set_aside:
+            cause = "another checkout has applied them"
+            if problem:
+                cause = f"Git could not say ({problem}) whether it ignores such files"
+            elif not kept.isdisjoint(doubtful):
+                cause = "Git ignores such files, and another checkout may have applied them"
             kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
+            ctx.mention(kept_remark(kept, self._goal.path, cause))
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and await self._has_only_exceptions():
             ctx.warn(_last_files_warning(self._goal, lost))
@@ -190,18 +193,23 @@ class IgnoredFiles:
 
     async def _protect_unknown(self, names: set[str], ctx: TaskContext) -> frozenset[str]:
         """Set aside the ignored files that nobody has applied, or else return them to be kept."""
-        goal = self._goal
-        if goal.app or not names:  # the swap for an app saves all such files
+        if self._goal.app or not names:  # the swap for an app saves all such files
             return frozenset()
         ignored = await self._ask_git(names)
         if not (ignored and ignored.names):
             return frozenset()
-        saving = await plan_saving(goal, self._dest, sorted(ignored.names), ctx)
-        ctx.warn(_unknown_warning(goal, ignored.names, saving))
-        if not saving.is_possible:
+        if not (await SavedFolder.of(self._goal, self._dest, ctx)).can_take(ignored.names):
             return ignored.names
-        self.set_aside = ignored.names
+        self.set_aside |= ignored.names
         return frozenset()
+
+    async def _moved_to_lfs(self, names: Collection[str]) -> frozenset[str]:
+        """Return those that Git would now store in LFS, so that the commit decides about them."""
+        if not names:
+            return frozenset()
+        in_lfs = await run_in_thread(partial(find_in_lfs, self._source.root, list(names)))
+        ignored = await self._ask_git(in_lfs) if in_lfs else None
+        return frozenset(in_lfs - ignored.names if ignored else ())
 
     async def may_be_emptied(self) -> bool:
         """Return whether emptying the folder is safe: Git guards it, or the files were ours."""
@@ -216,7 +224,7 @@ class IgnoredFiles:
         matching = self._matching(found)
         if self._synced.has_note and not uploads and matching.items() <= self._applied.items():
             return
-        note = await self._note_with(matching, ctx, has_uploaded=False)
+        note = await self._note_with(matching, ctx)
         unknown = [name for name in uploads if self._history(note, name).version == UNKNOWN]
         replaced = await self._versions_on_target(unknown, ctx)
         for name in uploads:
@@ -237,7 +245,7 @@ class IgnoredFiles:
         applied = {name: remaining[name] for name in remaining.keys() - tracked} | matching
         is_noted = applied == self._applied and (self._synced.has_note or not applied)
         if self._ignored and (self._note is not None or not is_noted):
-            note = await self._note_with(matching, ctx, has_uploaded=self._changes_content)
+            note = await self._note_with(matching, ctx)
             await self._note_departures(note, now, tracked)
             await self._write_note(note, ctx)
         has_files = bool(now.plan.matching_files) or (
@@ -252,28 +260,19 @@ class IgnoredFiles:
         if synced != self._synced:
             await self._save(synced)
 
-    async def _note_with(
-        self, matching: dict[str, str], ctx: TaskContext, *, has_uploaded: bool
-    ) -> FolderNote:
-        """Return a copy of the note in which these versions are the current ones."""
+    async def _note_with(self, matching: dict[str, str], ctx: TaskContext) -> Histories:
+        """Return a copy of the note's histories in which these versions are the current ones."""
         before = await self._read_note(ctx)
         note = before.histories.copy()
-        if before.files is None:  # nobody knows who brought the files that the source lacks
+        if not before.is_complete:  # nobody knows who brought the files that the source lacks
             note = {self._key(name): _DOUBTFUL for name in self._not_in_source()} | note
         own = await self._checkout_id(create=True) if matching else ""
-        in_source, now = self._spelling_in_source(), now_ms()
-        versions = {in_source.get(name, name): version for name, version in matching.items()}
-        dates = await run_in_thread(partial(self._memory.date, self._source.root, versions, now))
-        for name, version in versions.items():
-            history = self._history(note, name)
-            since = now if goes_back_on_purpose(ctx) else dates.get(name, 0)
-            if history.version == UNKNOWN and not has_uploaded:
-                since = 0  # it may have been there for years
-            note[self._key(name)] = history.then(version, own, since)
+        for name, version in matching.items():
+            note[self._key(name)] = self._history(note, name).then(version, own)
         return note
 
     async def _note_departures(
-        self, note: FolderNote, now: Comparison, tracked: Collection[str]
+        self, note: Histories, now: Comparison, tracked: Collection[str]
     ) -> None:
         """Note the files that were deleted, and drop those that Git has taken over."""
         for name in tracked:
@@ -289,7 +288,7 @@ class IgnoredFiles:
             if version := self._removable.get(name):
                 note[self._key(name)] = history.then(version, own).then(REMOVED, own)
 
-    def _history(self, note: FolderNote, name: str) -> History:
+    def _history(self, note: Histories, name: str) -> History:
         """Return the history of an ignored file of the source. Git's answer settles any doubt."""
         history = replace(note.get(self._key(name), _DOUBTFUL), is_single=False)
         is_settled = self._ignored and not self._ignored.problem
@@ -340,17 +339,18 @@ class IgnoredFiles:
             await fill_digests(replace(self._dest, entries=entries | files), list(files), ctx)
         return {name: version_of(entry.sha256) for name, entry in files.items()}
 
-    async def _read_note(self, ctx: TaskContext) -> Stored:
+    async def _read_note(self, ctx: TaskContext) -> FolderNote:
         if self._note is None:
-            self._note = await read_stored(ctx.target, self._folder)
+            self._note = await read_folder_note(ctx.target, self._folder)
         return self._note
 
-    async def _write_note(self, note: FolderNote, ctx: TaskContext) -> None:
-        before = (await self._read_note(ctx)).files
+    async def _write_note(self, histories: Histories, ctx: TaskContext) -> None:
+        before = await self._read_note(ctx)
+        note = replace(before, histories=histories, is_complete=True)
         is_written = note == before or await write_folder_note(ctx.target, self._folder, note)
         if is_written:
-            self._note = Stored(version=1, files=note)
-        elif before is not None:
+            self._note = note
+        elif before.is_complete:
             ctx.warn(not_noted_warning(self._goal.path))
         if is_written != self._synced.has_note:
             await self._save(replace(self._synced, has_note=is_written))
@@ -387,10 +387,6 @@ class IgnoredFiles:
         """Yield the folded names of the source's files that Git does not ignore."""
         names = _files(self._source) if self._ignored else ()
         return (self._fold(name) for name in names if not self._is_ignored(name))
-
-    def _spelling_in_source(self) -> dict[str, str]:
-        """Return the names of the source's ignored files, by their folded names."""
-        return {self._fold(name): name for name in _files(self._source) if self._is_ignored(name)}
 
     def _not_in_source(self) -> Iterator[str]:
         in_source = set(map(self._fold, _files(self._source)))
@@ -433,30 +429,4 @@ def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
     return Warn.FOLDER_EMPTIED.saying(
         f"the source {goal.origin} has none of its Git-ignored files left, so delete removes "
         f"{names} from {goal.path}: put them back; to remove them on purpose, {on_purpose}"
-    )
-
-
-def _unknown_warning(goal: Goal, names: Collection[str], saving: Saving) -> NamedWarning:
-    outcome = f"moves {named(names)} to {saving.root}"
-    if not saving.is_possible:
-        outcome = f"cannot move {named(names)} to {saving.root}, and leaves them"
-    return Warn.IGNORED_FILES_KEPT.saying(
-        f"delete {outcome}, because Git ignores them, and nobody has applied them: "
-        f"put them into {goal.origin} if they are yours, or exclude them if the player writes them"
-    )
-
-
-def _kept_warning(
-    goal: Goal, kept: Collection[str], git_problem: str, *, is_known: bool
-) -> NamedWarning:
-    """``is_known`` says that the note has all of the files as applied by some checkout."""
-    cause = "Git ignores such files, and another checkout may have applied them"
-    advice = f"copy them into {goal.origin}"
-    if git_problem:
-        cause = f"Git could not say ({git_problem}) whether it ignores such files"
-    elif is_known:
-        cause, advice = "another checkout has applied them", "that is normal in a clone"
-    return Warn.IGNORED_FILES_KEPT.saying(
-        f"delete leaves {named(kept)} in {goal.path}, because {cause}: {advice}; "
-        f"to delete them for everybody, {Advice.EMPTY_FOLDER}"
     )

@@ -13,29 +13,28 @@ mirrored, except that ``undoing.py`` decides in two cases:
 from __future__ import annotations
 
 import hashlib
-from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
-from preflight.modules.folders.undoing import is_forbidden, of_update, of_upload
+from preflight.modules.folders.undoing import holds_back, is_forbidden, kept_remark, named
 from preflight.modules.transfers.deletion import is_content
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.goal import Goal
 from preflight.modules.transfers.names import fold_name
 from preflight.modules.transfers.tree import Tree
-from preflight.notes.ignored_files import REMOVED, FolderNote, note_key
-from preflight.notes.ignored_folder import (
-    Group,
+from preflight.notes.folders import (
+    REMOVED,
+    FolderNote,
     Keys,
     Latest,
-    Stored,
     after_apply,
     name_key,
-    read_stored,
-    write_stored,
+    note_key,
+    read_folder_note,
+    write_folder_note,
 )
 from preflight.sources.sync_memory import SyncedFolder
 from preflight.warnings import Warn
@@ -51,18 +50,32 @@ class IgnoredFolder:
         self._checkout = checkout
         self._synced = synced
         self._stamp = _digest(source, with_times=True)
-        self._stored: Stored | None = None
+        self._note: FolderNote | None = None
         self._is_left_alone = False
 
     async def find_kept(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
         """Return the files to leave alone, and warn. ``delete`` would remove the ``surplus``."""
         if outdated := await self._outdated(goal, surplus, ctx):
-            # Half of an old build would fit nothing, so it is all or none.
-            kept = of_update(goal, outdated | surplus).settle(ctx)
-            self._is_left_alone = bool(kept)
-            if kept:
-                return kept
-        return of_upload(goal, await self._of_others(surplus, ctx)).settle(ctx)
+            what = f"an earlier state of {goal.path}, which another checkout has updated"
+            fix = f"{goal.origin} has not changed since, so build it again, or get the new files"
+            self._is_left_alone = holds_back("sync", what, fix, ctx)
+            if self._is_left_alone:  # half of an old build would fit nothing, so it is all or none
+                return frozenset(outdated | surplus)
+        if not (others := await self._of_others(surplus, ctx)):
+            return frozenset()
+        if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
+            help_page = f"'preflight help {Warn.OTHERS_FILES_DELETED}'"
+            cause = f"another checkout has applied them; for a build's output, see {help_page}"
+            ctx.mention(kept_remark(others, goal.path, cause), stops=False)
+            return frozenset(others)
+        ctx.warn(
+            Warn.OTHERS_FILES_DELETED.saying(
+                f"delete removes {named(others)} from {goal.path}, which only another checkout has "
+                f"applied: that is right if {goal.origin} is the output of a build; for films, use "
+                "Git LFS or backup: true"
+            )
+        )
+        return frozenset()
 
     async def _outdated(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> set[str]:
         """Return what an untouched source would change after another checkout's update."""
@@ -80,25 +93,28 @@ class IgnoredFolder:
         """Return those of the files that only other checkouts have applied."""
         if not (names and _notes_names(ctx)):
             return []
-        stored = await self._read(ctx)
-        groups = [each for each in stored.groups if self._checkout not in each.checkouts]
-        keys = Keys.of(key for group in groups for key in group.files)
-        single = self._single_files_of_others(names, stored)
-        return [name for name in names if self._key(name) in keys or name in single]
+        note = await self._read(ctx)
+        own, others = (
+            Keys.of(
+                key
+                for group in note.groups
+                if (self._checkout in group.checkouts) == is_own
+                for key in group.files
+            )
+            for is_own in (True, False)
+        )
 
-    def _single_files_of_others(self, names: Collection[str], stored: Stored) -> set[str]:
-        """Return those of the files that only the ``file`` task of another checkout has applied."""
-        if not stored.single_files:
-            return set()
-        own = [group.files for group in stored.groups if self._checkout in group.checkouts]
-        return {
+        def is_foreign(name: str) -> bool:
+            history = note.histories.get(note_key(name))
+            if history is None or history.version == REMOVED or name in self._synced.applied:
+                return name_key(name) in others
+            return name_key(name) in others or history.checkout not in ("", self._checkout)
+
+        return [
             name
             for name in names
-            if (history := stored.single_files.get(note_key(fold_name(name, self._dest))))
-            if history.checkout != self._checkout
-            if fold_name(name, self._dest) not in self._synced.applied
-            if not any(self._key(name) in files for files in own)
-        }
+            if self._key(name) not in own and is_foreign(fold_name(name, self._dest))
+        ]
 
     async def record(
         self, now: Comparison, ctx: TaskContext, *, has_changed: bool
@@ -124,27 +140,15 @@ class IgnoredFolder:
         content = _digest(self._source, keep=now.goal.keep)
         if latest is None or latest.content != content:
             latest = Latest(self._checkout, content)
-        after = Stored(version=1, groups=groups, latest=latest, single_files=before.single_files)
-        if after != before and not await write_stored(ctx.target, self._folder, after):
+        after = replace(before, groups=groups, latest=latest, is_complete=False)
+        if after != before and not await write_folder_note(ctx.target, self._folder, after):
             return None if before.groups or before.latest else self._synced
         return replace(synced, noted_names=names, has_note=False)
 
-    async def _read(self, ctx: TaskContext) -> Stored:
-        if self._stored is None:
-            self._stored = await read_stored(ctx.target, self._folder)
-            if self._stored.files:
-                self._stored = Stored(version=1, groups=self._as_groups(self._stored.files))
-        return self._stored
-
-    def _as_groups(self, note: FolderNote) -> list[Group]:
-        """Convert the note of a checkout in which Git has some file of the folder."""
-        files = defaultdict[tuple[str, ...], list[int]](list)
-        for name in (fold_name(name, self._dest) for name in self._dest.entries):
-            history = note.get(note_key(name))
-            if history and history.checkout and history.version != REMOVED:
-                checkout = self._checkout if name in self._synced.applied else history.checkout
-                files[tuple(sorted({history.checkout, checkout}))].append(name_key(name))
-        return [Group(checkouts, Keys.of(keys)) for checkouts, keys in files.items()]
+    async def _read(self, ctx: TaskContext) -> FolderNote:
+        if self._note is None:
+            self._note = await read_folder_note(ctx.target, self._folder)
+        return self._note
 
     def _keys(self, tree: Tree) -> Iterator[int]:
         return (self._key(name) for name, entry in tree.entries.items() if entry.kind == "file")

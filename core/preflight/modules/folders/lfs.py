@@ -1,78 +1,67 @@
-"""Keep the Git LFS pointers of a folder or archive from replacing real files.
+"""What an update does if the target needs a file for which the source has only a Git LFS pointer.
 
-Only files that are about to be copied, and have the size of a pointer, are read.
+A pointer in a source folder is compared as the file that it stands for, so nothing is to do if the
+target has that file. Otherwise the task fails, with one exception for old projects: where no real
+file would be lost, the pointer itself is copied, after a warning that ``init`` makes an error.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
-from functools import lru_cache
 from io import BytesIO
-from pathlib import Path
 
+from preflight.errors import SourceError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.transfers.content import (
-    LFS_FIX,
-    LFS_POINTER_SIZES,
-    is_lfs_pointer,
-    lfs_error,
-)
 from preflight.modules.transfers.delta.bases import extension
 from preflight.modules.transfers.folders import Commit
-from preflight.modules.transfers.goal import Goal
-from preflight.modules.transfers.plan import SyncPlan
+from preflight.modules.transfers.goal import Goal, Items
 from preflight.modules.transfers.tree import Tree
-from preflight.system import packed
+from preflight.sources.lfs import POINTER_SIZES, pull_advice, read_pointer
 from preflight.system.listing import first_few
-from preflight.system.threads import run_in_thread
 from preflight.warnings import Warn
 
 _NAMED_FILES = 3
 
 
-@lru_cache(maxsize=65536)
-def is_pointer_file(path: str, _sha256: str) -> bool:
-    """Read a version of a file on the controller, once for all targets."""
-    try:
-        with packed.open_file(Path(path)) as file:
-            return is_lfs_pointer(file.read(LFS_POINTER_SIZES.stop))
-    except OSError:
-        return False  # the transfer reports it
+def lacking_content(items: Items, steps: Commit) -> Items:
+    """Return the files that ``steps`` would have to take from a pointer."""
+    copied = (name for name in steps.moves if name not in steps.renames)
+    return {name: items[name] for name in copied if items[name].entry.pointer}
 
 
-async def check_pointers(goal: Goal, dest: Tree, plan: SyncPlan, ctx: TaskContext) -> None:
-    """Raise if the plan puts a pointer in place of a real file, and warn of any other pointer."""
-    is_pointer, small = goal.is_pointer, [p for p in plan.files if p.size in LFS_POINTER_SIZES]
-    if not (small and is_pointer):
-        return
-    staged = await run_in_thread(
-        lambda: {part.name for part in small if is_pointer(part.source, plan.files[part])}
-    )
-    if not staged:
-        return
-    pointers = [name for name, part in plan.steps.moves.items() if part in staged]
-    for old, new in _replaced(pointers, dest, plan.steps).items():
-        if await _is_real(old, dest, ctx):
-            raise lfs_error(goal.origin, f"{new} in {goal.origin}", f"{goal.path}/{old}")
-    names = first_few(pointers, _NAMED_FILES)
-    ctx.warn(
-        Warn.LFS_POINTER.saying(f"{goal.origin} has only Git LFS pointers for {names}: {LFS_FIX}")
-    )
+async def allow_pointers(
+    goal: Goal, pointers: Items, dest: Tree, steps: Commit, ctx: TaskContext
+) -> None:
+    """Raise if ``steps`` put a pointer in place of a real file, or else warn of the pointers."""
+    error = lacking_error(goal, pointers)
+    for name in _replaced(pointers, dest, steps):
+        if await _is_real(name, dest, ctx):
+            raise error
+    ctx.warn(Warn.LFS_POINTER.saying(error.message))
 
 
-def _replaced(pointers: Collection[str], dest: Tree, steps: Commit) -> dict[str, str]:
-    """Map old names to pointers. A new film also replaces a deleted one of another name."""
-    replaced = {name: name for name in pointers if name in dest.entries}
-    by_type = {extension(name): name for name in pointers if name not in replaced}
-    return replaced | {old: new for old in steps.removals if (new := by_type.get(extension(old)))}
+def lacking_error(goal: Goal, pointers: Items) -> SourceError:
+    names = first_few(list(pointers), _NAMED_FILES)
+    problem = f"{goal.path} needs {names}, for which {goal.origin} has only Git LFS pointers"
+    fix = "run git lfs pull, and pack the archive again"
+    if not goal.is_archive:
+        fix = pull_advice([item.source for item in pointers.values()])
+    return SourceError(f"{problem}: {fix}", goal.origin)
+
+
+def _replaced(pointers: Collection[str], dest: Tree, steps: Commit) -> list[str]:
+    """Return what the pointers replace. A new film also replaces a deleted one of another name."""
+    new_types = {extension(name) for name in pointers if name not in dest.entries}
+    deleted = [name for name in steps.removals if extension(name) in new_types]
+    return [name for name in pointers if name in dest.entries] + deleted
 
 
 async def _is_real(name: str, dest: Tree, ctx: TaskContext) -> bool:
     entry = dest.entries[name]
     if entry.kind != "file" or not entry.size:
         return False
-    if entry.size not in LFS_POINTER_SIZES:
+    if entry.size not in POINTER_SIZES:
         return True
     data = BytesIO()
     await ctx.get_file(f"{dest.root}/{name}", into=data)
-    return not is_lfs_pointer(data.getvalue())
+    return read_pointer(data.getvalue()) is None

@@ -66,7 +66,11 @@ def read_again(
             return None
         sha256 = hashlib.sha256(content).hexdigest()
         entries[name] = replace(
-            source.entries[name], size=len(content), identity=identity_of(status), sha256=sha256
+            source.entries[name],
+            size=len(content),
+            identity=identity_of(status),
+            sha256=sha256,
+            pointer=None,
         )
         has_new_content |= sha256 != file.sha256
     if vanished and (is_build or not _can_do_without(vanished[0], source, deletes=deletes)):
@@ -96,12 +100,15 @@ def _can_do_without(name: str, source: Tree, *, deletes: bool) -> bool:
     )
 
 
-def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree | None:
+def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree:
     """Return the listing ``saved`` with the entries that the source has gained by ``now``.
 
-    Returns nothing if one is large, or belongs to a build, which is then still being made.
+    Raises if one is large, or belongs to a build, which is then still being made.
     """
     new = {name: entry for name, entry in now.entries.items() if name not in saved.entries}
-    if any(is_build or entry.size >= LARGE_BYTES for entry in new.values()):
-        return None
+    if late := sorted(name for name in new if is_build or new[name].size >= LARGE_BYTES):
+        raise ModuleError(
+            f"{first_few(late, _NAMED_FILES)} appeared in {saved.root} during the upload, so "
+            "nothing was replaced or deleted: apply again when the source is complete"
+        )
     return replace(saved, entries=saved.entries | new)

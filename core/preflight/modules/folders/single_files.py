@@ -16,7 +16,6 @@ from __future__ import annotations
 
 import asyncio
 import ntpath
-import os
 import posixpath
 from collections import defaultdict
 from functools import partial
@@ -26,18 +25,22 @@ from msgspec.structs import replace
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Target
-from preflight.modules.folders.undoing import (
-    goes_back_on_purpose,
-    not_noted_warning,
-    of_single_file,
-)
+from preflight.modules.folders.undoing import holds_back_files, not_noted_warning
 from preflight.modules.paths.inspection import PathState
 from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.transfers.listed_files import ListedFile
 from preflight.modules.transfers.names import fold_name
 from preflight.modules.transfers.tree import Tree
-from preflight.notes.ignored_files import REMOVED, UNKNOWN, History, note_key, now_ms, version_of
-from preflight.notes.ignored_folder import Stored, read_stored, write_stored
+from preflight.notes.folders import (
+    REMOVED,
+    UNKNOWN,
+    FolderNote,
+    History,
+    note_key,
+    read_folder_note,
+    version_of,
+    write_folder_note,
+)
 from preflight.sources.sync_memory import SyncedFolder, SyncMemory
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning
@@ -46,13 +49,10 @@ from preflight.warnings import NamedWarning
 class Copy(NamedTuple):
     """The ``version`` of a file on the controller, and its place as ``sync`` would name it."""
 
-    source_folder: str
-    source_name: str
     version: str
     folder: str
     name: str
     found: str  # the version that the target had, if any
-    is_on_purpose: bool
     stamp: str  # changes with each write, but is empty unless Git ignores all of the source folder
 
     @classmethod
@@ -65,13 +65,10 @@ class Copy(NamedTuple):
             is_mac = ctx.target.info.family == "darwin"
             dest = Tree(root=folder, naming="caseless" if is_mac else "posix")
         return cls(
-            source_folder=os.path.dirname(source.path),
-            source_name=os.path.basename(source.path),
             version=version_of(sha256),
             folder=fold_name(folder, dest),
             name=fold_name(name, dest),
             found=version_of(state.sha256),
-            is_on_purpose=goes_back_on_purpose(ctx),
             stamp=source.identity if ctx.transfers.memory.is_in_ignored_folder(source.path) else "",
         )
 
@@ -81,7 +78,7 @@ class SingleFiles:
 
     def __init__(self, memory: SyncMemory) -> None:
         self._memory = memory
-        self._notes: dict[str, Stored] = {}  # by folder
+        self._notes: dict[str, FolderNote] = {}  # by folder
         self._reading = asyncio.Lock()
         self._copies = defaultdict[str, dict[str, Copy]](dict)  # by folder and name
 
@@ -90,27 +87,20 @@ class SingleFiles:
         new = cls(ctx.transfers.memory)
         return cast("SingleFiles", ctx.transfers.pending_notes.setdefault(ctx.target.name, new))
 
-    async def holds_back(self, copy: Copy, src: str, dest: str, ctx: TaskContext) -> bool:
+    async def holds_back(self, copy: Copy, ctx: TaskContext) -> bool:
         """Warn if an upload is an older version, and return whether it must be left out."""
-        if copy.stamp:
-            synced = await run_in_thread(partial(self._recall, ctx.target.name, copy.folder))
-            if copy.stamp != synced.file_stamps.get(copy.name):
-                return False
+        synced = await run_in_thread(partial(self._recall, ctx.target.name, copy.folder))
+        if copy.stamp and copy.stamp != synced.file_stamps.get(copy.name):
+            return False
         async with self._reading:
             if copy.folder not in self._notes:
-                self._notes[copy.folder] = await read_stored(ctx.target, copy.folder)
-        history = self._notes[copy.folder].histories.get(note_key(copy.name))
-        if history is None:
+                self._notes[copy.folder] = await read_folder_note(ctx.target, copy.folder)
+        history = self._notes[copy.folder].histories.get(note_key(copy.name), History())
+        own = await run_in_thread(partial(self._memory.checkout_id, create=False))
+        if not history.is_undone_by(copy.version, own, synced.applied.get(copy.name)):
             return False
-        if not await run_in_thread(partial(self._is_older, copy, history, ctx.target.name)):
-            return False
-        return bool(of_single_file(src, dest, is_removed=history.version == REMOVED).settle(ctx))
-
-    def _is_older(self, copy: Copy, history: History, target: str) -> bool:
-        own = self._memory.checkout_id(create=False)
-        applied = self._recall(target, copy.folder).applied.get(copy.name)
-        times = self._memory.first_applied(copy.source_folder).get(copy.source_name, {})
-        return history.is_undone_by(copy.version, own, applied, times)
+        is_removed = history.version == REMOVED
+        return holds_back_files("file", [copy.name], copy.folder, ctx, are_removed=is_removed)
 
     def add(self, copy: Copy) -> None:
         """Count a copy as applied. An upload's verification finds it again, which adds nothing."""
@@ -134,9 +124,9 @@ class SingleFiles:
             ]
             if not news:
                 continue
-            before = await read_stored(target, folder)  # an upload may have taken hours
+            before = await read_folder_note(target, folder)  # an upload may have taken hours
             after = await run_in_thread(partial(self._note_with, news, before))
-            if after == before or await write_stored(target, folder, after):
+            if after == before or await write_folder_note(target, folder, after):
                 applied = synced.applied | {copy.name: copy.version for copy in news}
                 synced = replace(synced, applied=applied)
                 await run_in_thread(partial(self._memory.save, target.name, folder, synced))
@@ -144,25 +134,16 @@ class SingleFiles:
                 warnings.append(not_noted_warning(folder))
         return warnings
 
-    def _note_with(self, copies: list[Copy], note: Stored) -> Stored:
+    def _note_with(self, copies: list[Copy], note: FolderNote) -> FolderNote:
         """Return a note in which these copies are the current versions. Blocks."""
-        own, now = self._memory.checkout_id(create=True), now_ms()
-        versions = defaultdict[str, dict[str, str]](dict)
-        for copy in copies:
-            versions[copy.source_folder][copy.source_name] = copy.version
-        dates = {source: self._memory.date(source, versions[source], now) for source in versions}
-        histories = note.histories.copy()
+        own, histories = self._memory.checkout_id(create=True), note.histories.copy()
         for copy in copies:
             history = histories.get(note_key(copy.name), History())
-            first_applied = dates[copy.source_folder].get(copy.source_name, 0)
-            since = now if copy.is_on_purpose else first_applied
-            if history.version == UNKNOWN:  # what the target had may have been there for years
+            if history.version == UNKNOWN:
                 history = history.then(copy.found, own)
-            history = history.then(copy.version, own, since)
+            history = history.then(copy.version, own)
             histories[note_key(copy.name)] = replace(history, is_doubtful=False, is_single=True)
-        if note.files is None:
-            return replace(note, single_files=histories)
-        return replace(note, files=histories)
+        return replace(note, histories=histories)
 
     def _recall(self, target: str, folder: str) -> SyncedFolder:
         return self._memory.load(target, folder) or SyncedFolder(is_synced=False)

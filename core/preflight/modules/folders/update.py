@@ -19,17 +19,16 @@ from preflight.modules.apps.launcher import (
     expect_startable,
 )
 from preflight.modules.apps.manifest import write_entries, write_manifest
-from preflight.modules.apps.saved import Saving, plan_saving
 from preflight.modules.apps.stamps import write_stamps
-from preflight.modules.apps.warnings import saving_warning
 from preflight.modules.folders.comparison import (
     Comparison,
     compare,
     not_executable_warning,
+    plan_saving,
     scan_dest,
 )
+from preflight.modules.folders.saving import SavedFiles
 from preflight.modules.transfers.links import create_links
-from preflight.modules.transfers.plan import SyncPlan
 from preflight.modules.transfers.reconnecting import reconnecting
 from preflight.modules.transfers.staged_names import is_trace, new_trace
 from preflight.modules.transfers.staging import folders_of, for_later, with_sent
@@ -50,7 +49,7 @@ class Updated(NamedTuple):
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
-    goal, build, saving = found.goal, found.build, None
+    goal, build, saved = found.goal, found.build, SavedFiles()
     revised = None
     staged = await _upload(found, stage, ctx)
     sent_bytes = staged.sent_bytes
@@ -74,16 +73,18 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                     if staged.sent_bytes:
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
-            saving = await _save_edits(now, found.plan, ctx)
-        elif goal.set_aside:
-            saving = await _set_aside(found, ctx)
+            saved = await plan_saving(now, found.plan, "move", ctx)
+        elif goal.backup or goal.set_aside:
+            # Somebody may have copied a file to the name of a new one during the upload.
+            dest = await scan_dest(goal, ctx) if goal.backup and found.plan.files else found.dest
+            saved = await plan_saving(found._replace(dest=dest), found.plan, "move", ctx)
         await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 
     for warning in found.plan.owner_warnings(dest):
         ctx.warn(warning)
-    if saving and saving.outdated:
-        await folders_of(ctx).discard(saving.root, saving.outdated)
+    if outdated := [*saved.older_copies, *saved.expired]:
+        await folders_of(ctx).discard(saved.root, outdated)
     _carry_over_digests(found, staged, dest)
     after, left = await _record(found, dest, ctx), ""
     # A reviewed apply fails instead, and says that the review has not shown their deletion.
@@ -93,6 +94,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         found.plan.drop_remaining_folders(dest)
         revised, names = found, first_few(sorted(written), _NAMED_FILES)
         left = f"; written on the target meanwhile, and left: {names}"
+    left += "".join(f"; removed {change.path}" for change in saved.changes)
     return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised)
 
 
@@ -122,27 +124,6 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)
     return staged
-
-
-async def _save_edits(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Saving | None:
-    """Make ``plan`` save what was written on the target, and tell the user where."""
-    plan.steps.saves = await now.edits_at_risk(plan.steps, ctx)
-    if not plan.steps.saves:
-        return None
-    saving = await plan_saving(now.goal, now.dest, plan.steps.saves, ctx)
-    plan.steps.save_folder = saving.folder
-    ctx.warn(saving_warning("move", plan.steps.saves, saving))
-    return saving
-
-
-async def _set_aside(found: Comparison, ctx: TaskContext) -> Saving:
-    """Make the plan save the files that ``ignored_files.py`` has chosen, and has warned of."""
-    steps = found.plan.steps
-    gone = {*steps.obstacles, *steps.removals} - set(steps.renames.values())
-    steps.saves = sorted(found.goal.set_aside & gone)
-    saving = await plan_saving(found.goal, found.dest, steps.saves, ctx)
-    steps.save_folder = saving.folder
-    return saving
 
 
 async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:

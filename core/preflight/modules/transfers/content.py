@@ -5,9 +5,9 @@ from __future__ import annotations
 import errno
 import hashlib
 import io
-import re
 import stat
 import threading
+from contextlib import suppress
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
@@ -15,11 +15,12 @@ from typing import BinaryIO, NamedTuple
 import msgspec
 
 from preflight.advice import Advice
-from preflight.errors import ModuleError, PreflightError, Reason, SourceError
+from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import CONNECTION_LOST, LARGE_BYTES, Compressible, Hashed, Part
 from preflight.modules.paths.inspection import MAX_SHOWN_BYTES, PathState
+from preflight.modules.support.by_runtime import is_windows
 from preflight.modules.transfers.delta.bases import is_worth_patching
 from preflight.modules.transfers.delta.compression import is_compressible, shrinks
 from preflight.modules.transfers.listed_files import (
@@ -34,13 +35,6 @@ from preflight.sources.digests import file_digest
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 
-LFS_POINTER_SIZES = range(120, 1024)
-LFS_FIX = "run git lfs pull (with actions/checkout, set lfs: true)"
-
-_LFS_POINTER = (  # see docs/spec.md of git-lfs; a checkout may have converted the line ends
-    rb"version https://(git-lfs|hawser)\.github\.com/spec/v1\r?\n([a-z0-9.-]+ .*\n)*"
-    rb"oid sha256:[0-9a-f]{64}\r?\nsize \d+\s*"
-)
 _PROGRAM_STARTS = (b"#!", b"\x7fELF")
 _loading = threading.Lock()
 
@@ -120,19 +114,6 @@ async def content_at(path: Path) -> Content:
     return await run_in_thread(partial(_content_at, path))
 
 
-def is_lfs_pointer(data: bytes | None) -> bool:
-    """Return whether this is what a checkout without Git LFS has in place of a large file."""
-    if data is None or len(data) not in LFS_POINTER_SIZES or not data.startswith(b"version "):
-        return False
-    return re.fullmatch(_LFS_POINTER, data) is not None
-
-
-def lfs_error(source: str, name: str, path: str) -> SourceError:
-    """Return the error for the pointer ``name``, which is or comes from the task's ``source``."""
-    problem = f"{name} is only a Git LFS pointer, and would replace the real {path}"
-    return SourceError(f"{problem}: {LFS_FIX}", source)
-
-
 def display_content(content: Content | bytes) -> str:
     """Return small text verbatim, and the hash and size of anything else."""
     content = content_of(content) if isinstance(content, bytes) else content
@@ -176,7 +157,13 @@ async def put_content(
             if exc.reason not in CONNECTION_LOST:
                 raise
         ctx.note("the connection was lost: reconnecting")
-        return await _put_staged(dest, content, mode, ctx, old)
+        written = await _put_staged(dest, content, mode, ctx, old)
+        if not is_windows(ctx):
+            # After a power cut, the first attempt's temporary file is still there. A plain upload
+            # removes such files, and stops when it finds the content in place.
+            with suppress(PreflightError):
+                await _put_plain(dest, content, mode, lost_scripts.ctx, "")
+        return written
 
 
 async def _put_staged(

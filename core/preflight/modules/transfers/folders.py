@@ -44,12 +44,11 @@ class Commit(msgspec.Struct, kw_only=True):
     ``moves`` maps names to staged files. Removals list children before their parents, and are never
     recursive, so a folder that has gained entries stays. ``access`` applies to a file before it
     appears, as does the mode of a new folder.
-    ``saves`` are files that later steps remove or replace. They end up in the new ``save_folder``.
+    ``saves`` maps files that later steps remove or replace to the new folder in which they end up.
     ``renames`` maps names in ``moves`` to files in ``removals``, which stand in for staged files.
     """
 
-    saves: list[str] = []
-    save_folder: str = ""
+    saves: dict[str, str] = {}
     obstacles: list[str] = []
     directories: list[str] = []
     moves: dict[str, str] = {}

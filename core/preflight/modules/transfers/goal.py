@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.tree import Entry, Tree
 
@@ -35,7 +37,9 @@ class Goal(NamedTuple):
     app: str | None
     build: str
     origin: str  # the source as the task names it
-    is_pointer: Callable[[str, str], bool] | None  # of Git LFS, given an item's source and digest
+    is_archive: bool = False
+    backup: bool = False
+    copied_pointers: frozenset[str] = frozenset()  # of Git LFS, which are copied as they are
     kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
     set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
@@ -45,6 +49,10 @@ class Goal(NamedTuple):
     def select(self, dest: Tree) -> Items:
         """A build brings the folder of a Git placeholder, but not the file: a mirror deletes it."""
         items = self.source(dest)
+        for name in self.copied_pointers & items.keys():
+            if own := (entry := items[name].entry).pointer:
+                entry = replace(entry, size=own.size, sha256=own.sha256, pointer=None)
+                items[name] = items[name]._replace(entry=entry)
         if not self.build:
             return items
         return {name: item for name, item in items.items() if not name.endswith("/.gitkeep")}

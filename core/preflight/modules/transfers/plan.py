@@ -8,6 +8,8 @@ import posixpath
 import stat
 from collections.abc import Collection, Mapping
 
+from msgspec.structs import replace
+
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.interfaces.transfers import Part
@@ -47,6 +49,7 @@ class SyncPlan:
         self.staged_names = StagedNames(checkout, dest)
         self.steps = Commit()
         self.links: dict[str, str] = {}
+        self.saved_to = ""  # the folder in which the steps' saves end up
         self.stamps: dict[str, str] = {}  # see CheckResult
         self.matching_files: list[str] = []  # those that already have the source's content
         self._path = path
@@ -293,6 +296,11 @@ class SyncPlan:
                 _hide(change) if self._digests.get(change.path) in self._private else change
                 for change in changes
             ]
+        if saved := {self._display(name) for name in self._saved}:
+            changes = [
+                replace(change, moved_to=self.saved_to) if change.path in saved else change
+                for change in changes
+            ]
         if rest := changes[_MAX_CHANGES:]:
             values = [(change.path, change.before, change.after) for change in rest]
             digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]
@@ -300,6 +308,10 @@ class SyncPlan:
                 Change(path=self._path, after=f"{len(rest)} more changes ({digest})")
             ]
         return changes + self._link_changes
+
+    @property
+    def _saved(self) -> Collection[str]:
+        return self.steps.saves.keys() if self.saved_to else ()
 
     def essential_changes(self) -> list[Change]:
         """Return all changes except the creation of folders that hold other new entries."""
@@ -363,13 +375,14 @@ class SyncPlan:
         steps, size = self.steps, format_bytes(sum(part.size for part in self.files))
         files = "file" if len(self.files) == 1 else "files"
         folders = "folder" if len(steps.directories) == 1 else "folders"
+        gone = {*steps.obstacles, *steps.removals} - self._leftovers
         counts = {
             f"{files} ({size}) copied": len(self.files),
             f"{folders} created": len(steps.directories),
             "link set" if len(self.links) == 1 else "links set": len(self.links),
             "renamed": len(steps.renames),
-            "deleted": len({*steps.obstacles, *steps.removals} - self._leftovers)
-            - len(steps.renames),
+            "deleted": len(gone.difference(self._saved)) - len(steps.renames),
+            f"moved to {self.saved_to}": len(self._saved),
             "with new permissions": len(
                 steps.access.keys() - {"", *steps.moves, *steps.directories}
             ),

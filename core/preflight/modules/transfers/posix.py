@@ -116,6 +116,7 @@ case $(stat -c %.9Z . 2>/dev/null) in
 esac
 { [ $option = -c ] && stat -f -c 'disk=%b %a %S %T' . ||
   df -Pk . | { read -r _; read -r _ all _ free _ && echo "disk=$all $free 1024 -"; }; } 2>/dev/null
+[ "$dir" = "$p" ] || echo "device=$(stat $option %d .)"
 [ "$dir" != "$p" ] || LC_ALL=C find . "$@" -exec stat $option "$format" {} +
 """
 )
@@ -386,6 +387,7 @@ class PosixFolders:
         root, home = (posixpath.normpath("/" + values[key].lstrip("/")) for key in ("root", "home"))
         tree = Tree(root=root, exists=bool(records), writable="writable" in values)
         tree.heir, tree.heir_name = values.get("heir", ""), values.get("heir_name", "")
+        tree.device = values.get("device", "")
         tree.has_gzip = self._has_gzip = "gzip" in values
         holds_home = f"{home}/".startswith(f"{root}/")
         tree.protected = holds_home or posixpath.dirname(root) in GUARDED_PARENTS
@@ -489,8 +491,8 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         name = next(iter(folders.values()))[0]
         if owner := steps.access[name].owner:  # if this is not allowed, fail before any change
             yield f"chown -h {owner} {quote(steps.moves[name])}"
-    for parent, group in groupby(steps.saves, parent_of):
-        names, into = list(group), quote(posixpath.normpath(f"{steps.save_folder}/{parent}"))
+    for place, group in groupby(steps.saves, lambda name: f"{steps.saves[name]}/{parent_of(name)}"):
+        names, into = list(group), quote(posixpath.normpath(place))
         yield from enter(names[0])
         paths = [quote_path(posixpath.basename(name)) for name in names]
         for start in range(0, len(paths), _MAX_ARGUMENTS):

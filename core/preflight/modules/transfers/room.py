@@ -45,10 +45,12 @@ async def find_moved(dest: Tree, plan: SyncPlan, ctx: TaskContext) -> dict[str, 
     return {name: same[part].pop() for name, part in plan.steps.moves.items() if same[part]}
 
 
-def expect_room(path: str, dest: Tree, plan: SyncPlan, moved: Mapping[str, str]) -> None:
+def expect_room(
+    path: str, dest: Tree, plan: SyncPlan, moved: Mapping[str, str], first_advice: str
+) -> None:
     """Raise if the disk is too full. Name the old files if they alone are in the way."""
     if is_short(dest, plan):
-        advice = [_old_files_advice(dest, plan, moved), unfinished_uploads(dest)]
+        advice = [first_advice, _old_files_advice(dest, plan, moved), unfinished_uploads(dest)]
         expect_space(path, plan.needed_bytes, dest.free_bytes, "; or ".join(filter(None, advice)))
 
 

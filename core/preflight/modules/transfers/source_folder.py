@@ -22,6 +22,7 @@ from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.listed_files import ListedFile, identity_of
 from preflight.modules.transfers.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
 from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
+from preflight.sources.lfs import Identity
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 
@@ -124,13 +125,17 @@ def _scan(path: Path, excludes: Excludes, *, is_build: bool) -> Tree:
         elif stat.S_ISDIR(status.st_mode):
             tree.entries[name] = Entry(kind="directory", mode=status.st_mode)
         else:
-            sha256 = DIGESTS.of(os.path.join(folder, *name.split("/")), status)
+            own = Identity(
+                status.st_size, DIGESTS.of(os.path.join(folder, *name.split("/")), status)
+            )
+            content = DIGESTS.pointers.get(own.sha256, own)
             tree.entries[name] = Entry(
                 kind="file",
-                size=status.st_size,
+                size=content.size,
                 mode=status.st_mode,
                 identity=identity_of(status),
-                sha256=sha256,
+                sha256=content.sha256,
+                pointer=None if content is own else own,
             )
     DIGESTS.save()
     return tree
@@ -140,7 +145,7 @@ def as_listed(source: Tree, paths: Iterable[str]) -> Iterator[ListedFile]:
     """Yield what :func:`scan_source` has found at these full paths."""
     for path in paths:
         entry = source.entries[path.removeprefix(f"{source.root}/")]
-        yield ListedFile(path, entry.identity, entry.sha256)
+        yield ListedFile(path, entry.identity, (entry.pointer or entry).sha256)
 
 
 def _bundled_links(folder: Path, excludes: Excludes) -> list[Found]:

@@ -10,6 +10,7 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.modules.transfers.excludes import Excludes
+from preflight.sources.lfs import Identity
 
 STAGING_NAME = ".preflight-partial"
 """The hidden folder in which files are assembled."""
@@ -33,7 +34,8 @@ class Entry(msgspec.Struct, kw_only=True, gc=False):
 
     ``signature`` changes whenever the content does, and is empty if the file is too new to tell.
     ``identity`` is the part of it that survives a rename. ``sha256``, and where a ``link`` leads,
-    are filled in when needed.
+    are filled in when needed. If a source has only a Git LFS pointer, ``size`` and ``sha256`` are
+    those of the content that it stands for, and ``pointer`` has its own.
     """
 
     kind: Kind
@@ -46,6 +48,7 @@ class Entry(msgspec.Struct, kw_only=True, gc=False):
     signature: str = ""
     sha256: str = ""
     link: str = ""
+    pointer: Identity | None = None
 
     @property
     def stamp(self) -> str:

@@ -65,6 +65,7 @@ class WindowsFile(FileModule):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Write the file atomically, or remove it."""
+        file = file.resolved(state)
         if not file.resumes(diff):
             await remove_leftover(state, ctx)
         if file.params.ensure == "absent":

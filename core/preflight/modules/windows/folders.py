@@ -131,13 +131,14 @@ class WindowsFolders:
         await self._run(
             dest.root,
             [
-                *(("save", name, f"{steps.save_folder}/{name}") for name in steps.saves),
+                *(("save-in", "", folder) for folder in sorted(set(steps.saves.values()))),
                 *(("remove", name, "") for name in steps.obstacles),
                 *(("mkdir", name, "") for name in steps.directories),
                 *(("move", name, source) for name, source in (sources | steps.renames).items()),
                 *(("remove-unless-filled", name, "") for name in removals),
                 *([] if steps.keep_staging else [("remove", STAGING_NAME, "")]),
             ],
+            steps.saves,
         )
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:
@@ -165,10 +166,18 @@ class WindowsFolders:
         if problems:
             raise ModuleError(f"nothing was changed in {dest.root}: {_first_of(problems, '; ')}")
 
-    async def _run(self, root: str, steps: Sequence[tuple[str, str, str]]) -> None:
+    async def _run(
+        self, root: str, steps: Sequence[tuple[str, str, str]], saves: Mapping[str, str] = {}
+    ) -> None:
         for batch in batches(steps):
             records = [
-                {"verb": verb, "name": name, "source": source} for verb, name, source in batch
+                {
+                    "verb": verb,
+                    "name": name,
+                    "source": source,
+                    "saved": f"{saves[name]}/{name}" if name in saves else "",
+                }
+                for verb, name, source in batch
             ]
             await self._ctx.call(script("folder-apply"), {"root": root, "steps": records})
 

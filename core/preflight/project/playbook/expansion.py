@@ -17,7 +17,7 @@ from preflight.project.playbook.raw import merge_become
 from preflight.project.playbook.steps import Step
 from preflight.project.templating.inputs import Inputs
 
-_MAX_TASKS = 100_000  # nested actions can multiply exponentially
+MAX_TASKS = 100_000  # nested actions can multiply exponentially
 _Become = dict[str, object] | None
 
 
@@ -60,8 +60,8 @@ class Expansion:
                 ignored_warnings=[*ignored_warnings, *spec.ignored_warnings],
                 action=outer,
             )
-            if len(self._spans) >= _MAX_TASKS:
-                raise ConfigError([step.problem(f"expands to more than {_MAX_TASKS} tasks")])
+            if len(self._spans) >= MAX_TASKS:
+                raise ConfigError([step.problem(f"expands to more than {MAX_TASKS} tasks")])
             is_valid = (step.source.file, *map(str, step.path)) not in self._invalid
             all_needs = [*needs, *spec.depends_on]
             inherited = reduce(merge_become, step.file_become, become)

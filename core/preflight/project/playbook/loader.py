@@ -17,7 +17,7 @@ from preflight.project.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.ansible import foreign_keys, has_plays
 from preflight.project.playbook.config_namesakes import with_config_files
-from preflight.project.playbook.expansion import Expansion
+from preflight.project.playbook.expansion import MAX_TASKS, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
 from preflight.project.playbook.health import health_error, with_health_defaults
 from preflight.project.playbook.model import (
@@ -176,6 +176,8 @@ class _Loader:
 
     def _load_file(self, source: Source) -> list[Step]:
         """Return a playbook's steps after those of its imports, and merge its variables last."""
+        if len(as_list(as_dict(source.data).get("tasks"))) > MAX_TASKS:
+            raise ConfigError([source.problem(f"has more than {MAX_TASKS} tasks: split it")])
         real_path = os.path.realpath(source.file)
         become_start = len(self._become)
         self._import_stack[real_path] = source.file

@@ -55,6 +55,8 @@ class BoundInputs:
         self.coverage = (
             Coverage(modes=True, links=inputs.is_plugin) if binds.whole_task else Coverage()
         )
+        if binds.lfs_content and not inputs.is_plugin:  # a plugin reads the pointer itself
+            self.coverage = self.coverage._replace(pointers=True)
         if inputs.module.list_folder and not binds.excluded_sources:
             self.coverage = self.coverage._replace(select=inputs.names_read)
         self.digests: list[str] = []

@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+from functools import partial
 from random import Random
 from zipfile import ZipFile
 
@@ -12,15 +13,16 @@ import pytest
 from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.transfers import Transfers
-from preflight.notes.ignored_files import REMOVED, History, now_ms, write_folder_note
-from preflight.notes.ignored_folder import (
+from preflight.notes.folders import (
+    REMOVED,
+    FolderNote,
     Group,
+    History,
     Keys,
-    Stored,
     after_apply,
     name_key,
-    read_stored,
-    write_stored,
+    read_folder_note,
+    write_folder_note,
 )
 from preflight.sources import digests, git_ignored
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
@@ -64,6 +66,18 @@ def files(folder):
     return {name for name, data in read_tree(folder).items() if data is not None}
 
 
+@pytest.fixture(autouse=True)
+def remarks(bench):
+    """Collect the plain lines with the task's output."""
+    bench.change_context(emit=partial(collect, bench, []))
+
+
+def collect(bench, events, event):
+    events.append(event)
+    if getattr(event, "level", "") == "info":
+        bench.lines.append(("info", event.summary))
+
+
 @pytest.fixture
 def sync(bench, player):
     async def run(checkout, *, remembers=True, old_review=False, dry_run=False, **params):
@@ -101,7 +115,7 @@ def forbid(bench, *warnings):
     """Make the warnings errors, and return the list that collects the task's events."""
     gate, events = WarningGate(), []
     gate.policy = WarningPolicy(dict.fromkeys(warnings, "error"))
-    bench.change_context(warning_gate=gate, emit=events.append)
+    bench.change_context(warning_gate=gate, emit=partial(collect, bench, events))
     return events
 
 
@@ -156,6 +170,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
             applied[checkout] = own
             seen |= playing.items()
 
+        saved_before = len(list(player.parent.glob("player.saved/*")))
         left = await sync(checkout, dry_run=is_check)
         assert {film: (player / film).read_bytes() for film in left & {*films}} == playing
         assert is_check or left == playing.keys() | pages
@@ -163,7 +178,10 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
         assert ("does not bring back" in str(events)) == bool(older and is_strict)
         assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
-        assert ("delete moves" in str(bench.lines)) == bool(kept and strays)
+        assert all(kind == "info" for kind, line in bench.lines if "delete leaves" in line)
+        assert "others_files_deleted" not in str(bench.lines)
+        saved_now = len(list(player.parent.glob("player.saved/*"))) > saved_before
+        assert saved_now == bool(kept and strays and not is_check)
 
 
 @pytest.fixture
@@ -190,16 +208,25 @@ def upload(sync, copy, bench, tmp_path):
 
 
 @pytest.mark.parametrize("module", ["sync", "file"])
-async def test_version_that_was_tried_on_one_player_is_older_on_all(upload, tmp_path, module):
+async def test_version_is_older_only_where_it_was_replaced(upload, tmp_path, module):
     anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
     assert await upload(module, anna, "trial", "1") == ""
     assert await upload(module, ben, "final", "12") == ""
-    assert await upload(module, anna, "trial", "21") == "21"
-    assert await upload(module, ben, "final", "12") == ""
+    assert await upload(module, anna, "trial", "21") == "1"
 
     assert await upload(module, anna, "trial", "123", on_purpose=True) == ""
     assert await upload(module, anna, "trial", "123") == ""
-    assert await upload(module, ben, "final", "123") == "123"
+    assert await upload(module, ben, "final", "123") == "12"
+
+
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_current_cut_replaces_the_one_that_a_stale_laptop_gave_a_new_player(
+    upload, tmp_path, module
+):
+    anna, stale = clone(tmp_path / "anna"), clone(tmp_path / "stale")
+    await upload(module, anna, "current", "1")
+    await upload(module, stale, "old", "2")
+    assert await upload(module, anna, "current", "12") == ""
 
 
 @pytest.mark.parametrize("module", ["sync", "file"])
@@ -215,8 +242,8 @@ async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_
 
 def test_checkout_may_take_back_its_own_version_after_losing_its_memory():
     history = History().then("first", "anna").then("second", "anna")
-    assert not history.is_undone_by("first", "anna", None, {})
-    assert history.is_undone_by("first", "ben", None, {})
+    assert not history.is_undone_by("first", "anna", None)
+    assert history.is_undone_by("first", "ben", None)
 
 
 @pytest.mark.parametrize(("ignored", "kept"), [([], b"new"), (["older_version"], b"a.mp4")])
@@ -233,25 +260,21 @@ async def test_task_may_ignore_an_older_version_that_is_an_error(
     assert (player / "a.mp4").read_bytes() == kept
 
 
-def test_clock_that_is_ahead_holds_nothing_back():
-    history = History().then("theirs", "ben", since=now_ms() + 60_000)
-    assert not history.is_undone_by("mine", "anna", None, {"mine": now_ms()})
-
-
 @pytest.mark.parametrize("seed", [13, 16])  # these reach players that never had the version
 async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
-    """Each checkout applies its latest export to some players, and the later export wins."""
+    """Each checkout applies its latest export to some players, and none gets one a second time."""
     random = Random(seed)
     checkouts = [clone(tmp_path / name) for name in "abc"]
-    exported, playing = {}, dict.fromkeys("123", -1)
+    exported, played = {}, {name: [] for name in "123"}
     for step in range(16):
         checkout = random.choice(checkouts)
         if checkout not in exported or random.random() < 0.3:
             exported[checkout] = step
         version, players = exported[checkout], random.sample("123", random.randint(1, 3))
         held_back = await upload(random.choice(["sync", "file"]), checkout, str(version), players)
-        assert held_back == "".join(name for name in players if playing[name] > version)
-        playing |= {name: max(playing[name], version) for name in players}
+        assert held_back == "".join(name for name in players if version in played[name][:-1])
+        for name in players:
+            played[name] += [version] * (version not in played[name])
 
 
 async def test_file_warns_of_an_older_version_by_default(copy, bench, tmp_path, player):
@@ -262,7 +285,7 @@ async def test_file_warns_of_an_older_version_by_default(copy, bench, tmp_path, 
     assert not bench.lines
     for dry_run, left in (True, b"exported again"), (False, b"a.mp4"):
         await copy(bob, "a.mp4", dry_run=dry_run)
-        assert f"file brings back a version of {player}/a.mp4" in str(bench.lines)
+        assert "file brings back a version of a.mp4" in str(bench.lines)
         assert (player / "a.mp4").read_bytes() == left
 
 
@@ -415,7 +438,9 @@ async def test_clone_sets_aside_what_nobody_has_applied(sync, bench, tmp_path, p
     unknown = {"by hand.mp4": b"the only copy", "logs/player.log": b"started"}
     write_tree(player, unknown)
     assert await sync(job, dry_run=True) == {"a.mp4", "old.html", *unknown}
-    assert f"moves by hand.mp4, logs/player.log to {player}.saved" in str(bench.lines)
+    check = await bench.check("sync", src=f"{job}/films", dest=str(player), delete=True)
+    moved = {change.path: change.moved_to for change in check.changes if change.moved_to}
+    assert moved == {f"{player}/{name}": f"{player}.saved" for name in unknown}
     assert not player.with_name("player.saved").exists()
     assert await sync(job) == {"a.mp4"}
     assert saved_files(player) == unknown
@@ -460,7 +485,7 @@ async def test_clone_leaves_what_it_cannot_set_aside(sync, bench, tmp_path, play
     bench.change_context(transfers=Transfers(memory=SyncMemory(job)))
     await bench.apply("sync", **task)
     assert sorted(os.listdir(player)) == ["a.mp4", "by hand.mp4", "index.html", "list"]
-    assert "cannot move by hand.mp4" in str(bench.lines)
+    assert "delete leaves a.mp4, by hand.mp4" in str(bench.lines)
 
 
 async def test_film_that_leaves_git_and_returns(sync, tmp_path):
@@ -508,8 +533,8 @@ async def test_note_is_bounded(bench):
         history = history.then(str(version), "anna")
     assert history.former == tuple(map(str, range(13, 3, -1)))
     note = {"film": history} | {str(n): history.then(REMOVED, "anna") for n in range(2000)}
-    assert await write_folder_note(bench.target, "/films", note)
-    stored = (await read_stored(bench.target, "/films")).files
+    assert await write_folder_note(bench.target, "/films", FolderNote(histories=note))
+    stored = (await read_folder_note(bench.target, "/films")).histories
     assert stored == {key: note[key] for key in ("film", *map(str, range(1000, 2000)))}
 
 
@@ -589,7 +614,7 @@ async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, pla
     for _ in range(2):
         await sync(anna)
         assert read_tree(player) == newer
-    assert "sync keeps another checkout's update" in str(events)
+    assert "sync does not bring back an earlier state" in str(events)
     await sync(write_tree(anna, {"films/index.html": b"built again"}))
     assert (player / "index.html").read_bytes() == b"built again"
 
@@ -648,7 +673,7 @@ async def test_build_that_was_not_rebuilt_is_older(sync, bench, tmp_path, player
         bench.target.reset_counts()
         await sync(checkout, keep=["id"], **options)
         assert note_exchanges(bench) <= 2
-        return "undoes another checkout's update" in str(bench.lines)
+        return "sync brings back an earlier state" in str(bench.lines)
 
     assert not await is_warned(build(anna, b"1"))
     assert not await is_warned(build(bob, b"2"))
@@ -687,8 +712,10 @@ async def test_folder_that_git_has_only_in_one_checkout(sync, bench, tmp_path):
 async def test_note_of_a_large_build_is_small(bench, notes):
     source = Keys.of(name_key(f"{n}.js") for n in range(30_000))
     groups = after_apply(after_apply([], "anna", source, Keys(b"")), "bob", source, Keys(b""))
-    assert await write_stored(bench.target, "/site", Stored(version=1, groups=groups))
-    assert (await read_stored(bench.target, "/site")).groups == [Group(("anna", "bob"), source)]
+    assert await write_folder_note(bench.target, "/site", FolderNote(groups=groups))
+    assert (await read_folder_note(bench.target, "/site")).groups == [
+        Group(("anna", "bob"), source)
+    ]
     assert sum(note.stat().st_size for note in notes.rglob("*.json")) < 161_000
 
 
@@ -809,7 +836,7 @@ def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
     def on_players(name):
         return {(tmp_path / each / name).read_text() for each in ("p1", "p2")}
 
-    anna.apply("-t", "p1")
+    anna.apply()
     bob.apply("--processes", "2")
     anna.write("films/list", "edited")
     assert "older_version" in anna.apply("--processes", "2", code=1)
@@ -842,7 +869,9 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     settings = json.loads((anna.folder / "preflight.yml").read_text())
     settings["warnings"] = dict.fromkeys(both.split(","), "ignore")
     anna.write("preflight.yml", json.dumps(settings))
-    assert f"pass --ignore-warning {both}" in " ".join(anna.run("apply", "site.yml").split())
+    output = anna.run("apply", "site.yml")
+    assert output.count("delete leaves b.mp4") == 1
+    assert "warning" not in output.replace(str(tmp_path), "")
     assert files(player) == {"list", "b.mp4"}
     anna.run("check", "site.yml", "--save", "review.json", "--ignore-warning", both)
     anna.run("apply", "--reviewed", "review.json")
@@ -862,6 +891,16 @@ def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
     anna.run("apply", "site.yml", "--ignore-warning", "folder_emptied,others_files_deleted")
     assert files(player) == {"list", "a.mp4"}
     assert "does not bring back b.mp4" in bob.run("apply", "site.yml", code=1)
+
+
+def test_project_can_still_make_kept_files_an_error_or_hide_them(tmp_path, player):
+    anna, bob = strict_team(tmp_path, player, "ignored_files_kept")
+    bob.write("films/b.mp4", "b")
+    bob.apply()
+    anna.write("films/list", "edited")
+    assert "ignored_files_kept, set to error" in " ".join(anna.apply(code=1).split())
+    assert (player / "list").read_text() == ""
+    assert "delete leaves" not in anna.apply("--ignore-warning", "ignored_files_kept")
 
 
 def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
@@ -886,10 +925,10 @@ def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     (anna.folder / "films/a.mp4").rename(anna.folder / "films/b.mp4")
     apply_bundle(anna)
     warning = " ".join(bob.run("apply", "site.yml").split())
-    assert "if films is the output of a build, add ignore_warnings: [others_files_del" in warning
-    assert "If it holds films or the like, copy the missing files" in warning
+    assert "for a build's output, see 'preflight help others_files_deleted'" in warning
+    assert "--ignore-warning" not in warning
     assert state_of(bob) == "in_order"
-    assert "ignored_files_kept" in apply_bundle(bob)
+    assert "delete leaves b.mp4" in apply_bundle(bob)
     assert files(player) == {"list", "a.mp4", "b.mp4"}
     bob.run("apply", "site.yml", "--ignore-warning", "others_files_deleted")
     assert files(player) == {"list", "a.mp4"}

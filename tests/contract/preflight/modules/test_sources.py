@@ -1,20 +1,23 @@
 """Sources that would harm a target, and files that two tasks write."""
 
 import subprocess
+from random import Random
 
 import pytest
 
-from preflight.errors import SourceError, TargetError
+from preflight.errors import ModuleError, SourceError, TargetError, TargetUnreachable
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.transfers.posix import PosixFolders
+from preflight.targets.posix.files import temporary_name
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
+from tests.support.lfs import pointer_to
 from tests.support.site import Site, sh
 
 
 def pointer(size=2000):
-    return b"version https://git-lfs.github.com/spec/v1\noid sha256:%064x\nsize %d\n" % (size, size)
+    return pointer_to(b"-" * size)
 
 
 def copy_task(module, folder, files):
@@ -52,6 +55,78 @@ async def test_lfs_pointer_as_a_renamed_film_or_as_the_archive(bench, tmp_path):
     for module, src in ("sync", "src"), ("archive", "src/v2.mp4"):
         with pytest.raises(SourceError, match="git lfs pull"):
             await bench.check(module, **task | {"src": src})
+
+
+@pytest.mark.parametrize("size", [0, 130, 5_000_000])
+@pytest.mark.parametrize("line_end", [b"\n", b"\r\n"])
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_lfs_pointer_stands_for_the_film_on_the_target(
+    bench, tmp_path, module, size, line_end
+):
+    film = write_tree(tmp_path / "out", {"a.mp4": b"-" * size}) / "a.mp4"
+    task = copy_task(module, tmp_path, {"a.mp4": pointer(size).replace(b"\n", line_end)})
+    assert not (await bench.check(module, **task)).needs_change
+    await bench.converge(module, **task, mode="0640")
+    assert (film.stat().st_mode & 0o777, film.read_bytes()) == (0o640, b"-" * size)
+    assert not bench.lines
+
+
+async def test_lfs_pointer_renames_the_film_on_the_target(bench, tmp_path):
+    dest = write_tree(tmp_path / "out", {"a.mp4": b"-" * 2000})
+    await bench.converge("sync", **copy_task("sync", tmp_path, {"en/b.mp4": pointer()}))
+    assert read_tree(dest) == {"en": None, "en/b.mp4": b"-" * 2000}
+
+
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_copied_lfs_pointer_is_still_no_film(bench, tmp_path, module):
+    write_tree(tmp_path / "out", {"a.mp4": pointer()})
+    check = await bench.check(module, **copy_task(module, tmp_path, {"a.mp4": pointer()}))
+    assert not check.needs_change
+    assert "git lfs pull" in str(bench.lines)
+
+
+@pytest.mark.parametrize(("module", "keep"), [("sync", {"keep": ["a.mp4"]}), ("file", {})])
+async def test_kept_file_needs_no_lfs_content(bench, tmp_path, module, keep):
+    write_tree(tmp_path / "out", {"a.mp4": b"the machine's own"})
+    task = copy_task(module, tmp_path, {"a.mp4": pointer()}) | (keep or {"create_only": True})
+    assert not (await bench.check(module, **task)).needs_change
+    assert not bench.lines
+
+
+def test_refused_link_in_a_source_stops_no_command_on_the_target(tmp_path):
+    site = Site(tmp_path)
+    site.playbook({"sync": copy_task("sync", tmp_path, {"a": b"1"})})
+    (tmp_path / "src/link").symlink_to(tmp_path)
+    output = site.apply(code=1)
+    assert "link to a folder" in " ".join(output.split())
+    assert "stopped on the target" not in output
+
+
+async def test_large_file_that_appears_during_an_upload_is_named(bench, tmp_path):
+    task, put_parts = copy_task("sync", tmp_path, {"list": b"one"}), bench.target.put_parts
+
+    async def put_during_an_export(folder, parts, *, become):
+        write_tree(tmp_path / "src", {"list": b"two", "new.mp4": bytes(5_000_000)})
+        await put_parts(folder, parts, become=become)
+
+    bench.target.put_parts = put_during_an_export
+    with pytest.raises(ModuleError, match=r"new\.mp4 appeared in .* during the upload"):
+        await bench.apply("sync", **task)
+
+
+async def test_upload_that_a_power_cut_interrupts_leaves_no_temporary_file(bench, tmp_path):
+    picture = Random(0).randbytes(300_000)
+    task, put_file = copy_task("file", tmp_path, {"a.mp4": picture}), bench.target.put_file
+
+    async def put_until_the_cut(path, *_args, **_options):
+        bench.target.put_file = put_file
+        machine, _boot, namespace = bench.target._probe.pid_scope.split("-")
+        write_tree(tmp_path / "out", {temporary_name(f"{machine}-0-{namespace}", 1): b"half"})
+        raise TargetUnreachable("the power is off")
+
+    bench.target.put_file = put_until_the_cut
+    await bench.apply("file", **task)
+    assert read_tree(tmp_path / "out") == {"a.mp4": picture}
 
 
 @pytest.mark.parametrize("module", ["sync", "archive"])

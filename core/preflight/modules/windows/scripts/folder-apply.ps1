@@ -1,4 +1,5 @@
 # Carry out steps inside a folder. No step follows a link or removes anything recursively.
+# If a step has the path "saved", the file that it removes or replaces goes there.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: in-use
@@ -44,14 +45,19 @@ function Remove-UnlessFilled([string]$Path) {
     }
 }
 
-function Move-Entry([string]$Source, [string]$Path) {
+function Move-Entry([string]$Source, [string]$Path, [string]$Saved) {
     if ([IO.File]::Exists($Path)) {
         $wasReadOnly = ([IO.FileInfo]$Path).IsReadOnly
         if ($wasReadOnly) {
             ([IO.FileInfo]$Path).IsReadOnly = $false
         }
         try {
-            [IO.File]::Replace($Source, $Path, [NullString]::Value)
+            if ($Saved) {
+                [IO.File]::Replace($Source, $Path, $Saved)
+            }
+            else {
+                [IO.File]::Replace($Source, $Path, [NullString]::Value)
+            }
         }
         finally {
             if ($wasReadOnly -and [IO.File]::Exists($Path)) {
@@ -75,17 +81,18 @@ function Move-Entry([string]$Source, [string]$Path) {
     }
 }
 
-function Save-Entry([string]$Path, [string]$Destination) {
-    $Destination = [IO.Path]::GetFullPath($Destination)
-    $folder = [IO.Path]::GetDirectoryName($Destination)
-    for ($parent = $folder; $parent.Length -gt $root.Length; $parent = [IO.Path]::GetDirectoryName($parent)) {
+function New-SavedFolder([string]$Folder) {
+    for ($parent = $Folder; $parent.Length -gt $root.Length; $parent = [IO.Path]::GetDirectoryName($parent)) {
         if (Test-Link $parent) {
             throw "$parent has been replaced by a link"
         }
     }
-    [void][IO.Directory]::CreateDirectory($folder)
+    [void][IO.Directory]::CreateDirectory($Folder)
+}
+
+function Save-Entry([string]$Path, [string]$Saved) {
     try {
-        [IO.File]::Move($Path, $Destination)
+        [IO.File]::Move($Path, $Saved)
     }
     catch [IO.FileNotFoundException] {
         return  # the player has removed it since the listing, as it does in a cache
@@ -112,6 +119,15 @@ function Copy-Content([string]$Source, [string]$Path) {
 }
 
 function Invoke-Step([object]$Step, [string]$Path) {
+    $saved = ''
+    if ($Step.saved) {
+        $saved = [IO.Path]::GetFullPath($Step.saved)
+        New-SavedFolder ([IO.Path]::GetDirectoryName($saved))
+        # A replacement can save the old file itself, but not on the other disk that a link may lead to.
+        if ($Step.verb -ne 'move' -or (Test-Link $root)) {
+            Save-Entry $Path $saved
+        }
+    }
     switch ($Step.verb) {
         'stage' {
             if (Test-Link $Path) {
@@ -122,8 +138,8 @@ function Invoke-Step([object]$Step, [string]$Path) {
         }
         'mkdir' { [void][IO.Directory]::CreateDirectory($Path) }
         'copy' { Copy-Content $Step.source $Path }
-        'move' { Move-Entry (Resolve-Entry $Step.source) $Path }
-        'save' { Save-Entry $Path $Step.source }
+        'move' { Move-Entry (Resolve-Entry $Step.source) $Path $saved }
+        'save-in' { New-SavedFolder ([IO.Path]::GetFullPath($Step.source)) }
         'remove' { Remove-Entry $Path }
         'remove-unless-filled' { Remove-UnlessFilled $Path }
     }

@@ -286,10 +286,16 @@ def test_become_precedence_is_playbook_then_action_then_caller(tmp_path: Path) -
 
 
 def test_exponential_expansion_is_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("preflight.project.playbook.expansion._MAX_TASKS", 1000)
+    monkeypatch.setattr("preflight.project.playbook.expansion.MAX_TASKS", 1000)
     twice = {f"a{n}": f"tasks: [{{uses: a{n + 1}}}, {{uses: a{n + 1}}}]" for n in range(40)}
     (message,) = load_errors(tmp_path, "tasks: [{uses: a0}]", **twice, a40="tasks: []")
     assert "expands to more than 1000 tasks" in message
+
+
+def test_too_long_a_list_is_refused_before_its_tasks_are_read(tmp_path, monkeypatch):
+    monkeypatch.setattr("preflight.project.playbook.loader.MAX_TASKS", 2)
+    (message,) = load_errors(tmp_path, "tasks: [1, 2, 3]")
+    assert "has more than 2 tasks" in message
 
 
 _KEYS = ["tasks", "name", "inputs", "a", "type", "default", "uses", "with", "shell", "cmd", "when"]

@@ -1,0 +1,167 @@
+"""``FOLDER.saved``, where an update puts the files that it replaces or deletes.
+
+An update adds at most two folders there, and each kind has its own bound:
+
+- A *numbered* folder takes what was written on the target, such as an app's edited settings. The
+  bound is for each file, so that one which an app rewrites daily cannot push out another. A file's
+  first copy stays, since it may hold years of an exhibit's data.
+- With ``backup``, a *dated* folder takes all other files. It goes when it is over 30 days old. The
+  date is the controller's, because a player's clock may have been reset.
+
+Anything else stays, including the folders of release 0.5.0.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from preflight.errors import ModuleError
+from preflight.events import Change
+from preflight.interfaces.module import TaskContext
+from preflight.modules.apps.records import read_settings
+from preflight.modules.transfers.goal import Goal
+from preflight.modules.transfers.names import fold_name
+from preflight.modules.transfers.plan import SyncPlan, files_at_risk
+from preflight.modules.transfers.room import is_short
+from preflight.modules.transfers.staging import disk_bytes, expect_space, folders_of
+from preflight.modules.transfers.tree import Tree, parent_of
+from preflight.text import format_bytes
+
+_LATEST_COPIES = 3
+_COPY = re.compile(r"(\d+)_\d{4}-\d\d-\d\d(?:/(.*))?", re.DOTALL)
+_BACKUP_DAYS = 30
+_BACKUP = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
+
+
+class SavedFiles(NamedTuple):
+    """What an update does in ``root`` besides saving. It removes two lists of names afterwards."""
+
+    root: str = ""
+    older_copies: Sequence[str] = ()  # in numbered folders
+    expired: Sequence[str] = ()  # dated folders, with their content
+    advice_to_empty: str = ""
+
+    @property
+    def changes(self) -> list[Change]:
+        """The removal of old backups, in words that are the same on all machines."""
+        path = f"{self.root} (backups over {_BACKUP_DAYS} days old)"
+        return [Change(path=path, before="")] if self.expired else []
+
+
+async def plan_savings(
+    goal: Goal, dest: Tree, plan: SyncPlan, edits: Collection[str], ctx: TaskContext
+) -> SavedFiles:
+    """Make ``plan`` save an app's ``edits`` and what the goal asks for. Raises if it cannot."""
+    at_risk = set(files_at_risk(dest, plan.steps)) - set(plan.steps.renames.values())
+    written = sorted({*edits, *(goal.set_aside & at_risk)})
+    others = sorted(at_risk.difference(written)) if goal.backup else []
+    plan.steps.saves = {}
+    if not (written or others or (goal.backup and is_short(dest, plan))):
+        return SavedFiles()
+    saved = await SavedFolder.of(goal, dest, ctx)
+    plan.steps.saves = dict.fromkeys(written, saved.next_numbered())
+    if others:
+        saved.expect_place(others, plan.needed_bytes)
+        plan.steps.saves |= dict.fromkeys(others, saved.next_dated())
+    if not ctx.transfers.has_old_review:  # which has bound the diff without this
+        plan.saved_to = saved.root
+    expired = saved.expired() if goal.backup and plan.steps.saves else []
+    return SavedFiles(saved.root, saved.older_copies(written), expired, saved.advice_to_empty)
+
+
+class SavedFolder(NamedTuple):
+    """The ``listing`` of ``root``, in whose folders the files of ``dest`` go to ``inner``."""
+
+    root: str
+    inner: str
+    listing: Tree
+    dest: Tree
+
+    @classmethod
+    async def of(cls, goal: Goal, dest: Tree, ctx: TaskContext) -> SavedFolder:
+        """Find and list the place for the files of ``dest``. It is never inside an app's folder."""
+        outer, inner = dest.root.rstrip("/\\"), ""
+        if (
+            goal.app
+            and not goal.build
+            and (folder := (await read_settings(goal.app, dest, ctx)).folder)
+        ):
+            path = outer.replace("\\", "/") if dest.naming == "windows" else outer
+            if fold_name(path, dest).startswith(fold_name(f"{folder}/", dest)):
+                outer, inner = outer[: len(folder)], path[len(folder) :]
+        if goal.backup and re.fullmatch(r"|[A-Za-z]:|\\\\[^\\]+\\[^\\]+", outer):
+            raise ModuleError(f"backup has no place beside {dest.root}: use a folder inside it")
+        root = f"{outer}.saved"
+        return cls(root, inner, await folders_of(ctx).scan(root), dest)
+
+    def can_take(self, names: Collection[str]) -> bool:
+        """Return whether the account can write here, and the disk has room for a copy."""
+        size, free = sum(self.dest.entries[name].size for name in names), self.listing.free_bytes
+        return self.listing.writable and (free is None or size <= free)
+
+    def expect_place(self, names: Collection[str], upload_bytes: int) -> None:
+        """Raise unless the files can be saved here, once ``upload_bytes`` have arrived."""
+        listing, dest = self.listing, self.dest
+        if not listing.writable:
+            fix = "set become, or create that folder for this account"
+            raise ModuleError(f"backup cannot write to {self.root}: {fix}", obstacle=self.root)
+        # On the same disk a file only gets another name, which takes no room. FAT needs a copy.
+        entries = (dest.entries[name] for name in names)
+        copied = (each for each in entries if dest.naming == "fat" or each.device != listing.device)
+        if needed := disk_bytes(entry.size for entry in copied):
+            needed += upload_bytes if dest.device == listing.device else 0
+            expect_space(self.root, needed, listing.free_bytes, self.advice_to_empty)
+
+    @property
+    def advice_to_empty(self) -> str:
+        size = sum(entry.size for entry in self.listing.entries.values() if entry.kind == "file")
+        return f"empty {self.root}, which holds {format_bytes(size)}" if size else ""
+
+    def next_numbered(self) -> str:
+        number = max((int(match[1]) for match in self._numbered()), default=0) + 1
+        return f"{self.root}/{number:03}_{time.strftime('%Y-%m-%d')}{self.inner}"
+
+    def older_copies(self, names: Collection[str]) -> list[str]:
+        """Return what the numbered folders lose once they have another copy of these files."""
+        copies: defaultdict[str, list[str]] = defaultdict(list)
+        for match in sorted(self._numbered(), key=lambda match: int(match[1])):
+            if self.listing.entries[match[0]].kind != "directory":
+                copies[f"/{match[2]}"].append(match[0])
+        # The copy that is about to be made is one of the latest.
+        outdated = (copies[f"{self.inner}/{name}"][1 : 1 - _LATEST_COPIES] for name in names)
+        return _with_emptied_folders({old for each in outdated for old in each}, self.listing)
+
+    def _numbered(self) -> list[re.Match[str]]:
+        return [match for name in self.listing.entries if (match := _COPY.fullmatch(name))]
+
+    def next_dated(self) -> str:
+        moment = time.time()
+        while _dated_name(moment) in self.listing.entries:
+            moment += 1
+        return f"{self.root}/{_dated_name(moment)}{self.inner}"
+
+    def expired(self) -> list[str]:
+        """Return the dated folders that are too old, with their content."""
+        entries, limit = self.listing.entries, _dated_name(time.time() - _BACKUP_DAYS * 86400)
+        dated = filter(_BACKUP.fullmatch, entries)
+        old = {name for name in dated if name < limit and entries[name].kind == "directory"}
+        return [name for name in entries if name.partition("/")[0] in old]
+
+
+def _dated_name(moment: float) -> str:
+    return time.strftime("%Y-%m-%dT%H%M%SZ", time.gmtime(moment))
+
+
+def _with_emptied_folders(files: set[str], tree: Tree) -> list[str]:
+    removed, emptied, occupied = list[str](), set[str](), set[str]()
+    for name in sorted(tree.entries, reverse=True):  # children first
+        if name in files or (name in emptied and name not in occupied):
+            removed.append(name)
+            emptied.add(parent_of(name))
+        else:
+            occupied.add(parent_of(name))
+    return removed

@@ -1,0 +1,173 @@
+"""The note on a folder: which checkouts have applied its Git-ignored files, and in which versions.
+
+It is kept with the other notes, because a player might pick up a file in its own folder.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import zlib
+from array import array
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Literal
+
+import msgspec
+from msgspec.structs import replace
+
+from preflight.interfaces.target import Target
+from preflight.notes.storage import read_file, write_file
+
+_FORMER_VERSIONS = 10  # of one file
+_REMOVED_FILES = 1000
+_CHECKOUTS = 20  # of those that have applied one file
+_KEY_BYTES = 4
+
+UNKNOWN = ""
+"""The version of a file that is older than the note, or whose upload has not ended."""
+
+REMOVED = "-"
+
+
+class History(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
+    """A file's ``version``, the checkout that made it so, and its ``former`` ones, latest first."""
+
+    version: str = UNKNOWN
+    checkout: str = ""
+    former: tuple[str, ...] = ()
+    is_doubtful: bool = False  # nobody has seen that Git ignores it
+    unused: int = 0  # release 0.7.0 has a time in this place
+    is_single: bool = False  # it comes from a ``file`` task, and not from the source of a ``sync``
+
+    def then(self, version: str, checkout: str) -> History:
+        """Return the history after ``checkout`` has applied ``version``."""
+        if version == self.version:
+            return self
+        known = (self.version, *self.former)
+        former = tuple(each for each in known if each not in (version, UNKNOWN, REMOVED))
+        former = former[:_FORMER_VERSIONS]
+        return replace(self, version=version, checkout=checkout, former=former, unused=0)
+
+    def is_undone_by(self, version: str, checkout: str, applied: str | None) -> bool:
+        """Return whether ``checkout``, which last ``applied`` that, would undo another's work."""
+        is_own = applied == self.version or (checkout and checkout == self.checkout)
+        return version in self.former and not is_own
+
+
+Histories = dict[str, History]
+"""The history of each file by its :func:`note_key`. The latest removal comes last."""
+
+
+class Keys(msgspec.Struct, frozen=True, array_like=True):
+    """A set of :func:`name_key`. A build has thousands of files, so each gets only four bytes."""
+
+    packed: bytes
+
+    def __post_init__(self) -> None:
+        if len(self.packed) % _KEY_BYTES:
+            raise ValueError("the last key is cut off")
+
+    @classmethod
+    def of(cls, keys: Iterable[int]) -> Keys:
+        return cls(array("I", sorted(keys)).tobytes())
+
+    def __iter__(self) -> Iterator[int]:
+        return iter(memoryview(self.packed).cast("I"))
+
+    def __contains__(self, key: int) -> bool:
+        keys = memoryview(self.packed).cast("I")
+        index = bisect_left(keys, key)
+        return index < len(keys) and keys[index] == key
+
+
+class Group(msgspec.Struct, frozen=True):
+    """The ``files`` that exactly these ``checkouts`` have applied."""
+
+    checkouts: tuple[str, ...]
+    files: Keys
+
+
+class Latest(msgspec.Struct, frozen=True):
+    """A digest of the ``content`` that was applied last, and the ``checkout`` that brought it."""
+
+    checkout: str
+    content: str
+
+
+class FolderNote(msgspec.Struct, frozen=True, kw_only=True):
+    """If the note ``is_complete``, whatever its ``histories`` lack was written on the target.
+
+    ``groups`` and ``latest`` are about a source that Git ignores as a whole. The histories have the
+    stored name under which release 0.7.0 reads them too, and takes them for incomplete.
+    """
+
+    version: Literal[1] = 1
+    histories: Histories = msgspec.field(default_factory=Histories, name="single_files")
+    is_complete: bool = False
+    groups: list[Group] = []
+    latest: Latest | None = None
+
+
+class _Earlier(FolderNote, frozen=True, kw_only=True):
+    files: Histories | None = None  # where release 0.7.0 has complete histories
+
+
+def note_key(name: str) -> str:
+    """Return a short digest of a path, which keeps the note small."""
+    return hashlib.sha256(ascii(name).encode()).hexdigest()[:16]
+
+
+def name_key(name: str) -> int:
+    return zlib.crc32(name.encode(errors="surrogatepass"))
+
+
+def version_of(sha256: str) -> str:
+    """Return as much of a file's digest as it takes to tell its versions apart."""
+    return sha256[:12]
+
+
+def after_apply(groups: list[Group], checkout: str, source: Keys, others: Keys) -> list[Group]:
+    """Return the groups once ``checkout`` has applied ``source``, and left ``others`` in place."""
+    if not groups:
+        return [Group((checkout,), source)]
+    files = defaultdict[tuple[str, ...], "array[int]"](lambda: array("I"))
+    for group in groups:
+        joined = group.checkouts
+        if checkout not in joined:
+            joined = (*joined, checkout)[-_CHECKOUTS:]
+        for key in group.files:
+            if key in source:
+                files[joined].append(key)
+            elif key in others:
+                files[group.checkouts].append(key)
+    known = Keys.of(key for keys in files.values() for key in keys)
+    files[(checkout,)].extend(key for key in source if key not in known)
+    return [Group(checkouts, Keys.of(keys)) for checkouts, keys in sorted(files.items()) if keys]
+
+
+async def read_folder_note(target: Target, folder: str) -> FolderNote:
+    """Return the note on a folder, or an empty one."""
+    try:
+        note = msgspec.json.decode(await read_file(target, _file_name(folder)), type=_Earlier)
+    except msgspec.DecodeError:
+        return FolderNote()
+    return FolderNote(
+        histories=note.files or note.histories,
+        is_complete=note.is_complete or note.files is not None,
+        groups=note.groups,
+        latest=note.latest,
+    )
+
+
+async def write_folder_note(target: Target, folder: str, note: FolderNote) -> bool:
+    """Replace the note on a folder, and return whether that worked."""
+    removed = [key for key, history in note.histories.items() if history.version == REMOVED]
+    forgotten = set(removed[:-_REMOVED_FILES])
+    histories = {key: history for key, history in note.histories.items() if key not in forgotten}
+    content = msgspec.json.encode(replace(note, histories=histories))
+    return await write_file(target, _file_name(folder), content)
+
+
+def _file_name(folder: str) -> str:
+    return f"folder-{note_key(folder)}.json"
