@@ -80,7 +80,7 @@ class Counts(msgspec.Struct, frozen=True, kw_only=True):
 class Change(msgspec.Struct, frozen=True, kw_only=True):
     """One difference found by a check. Text is shown as a diff; ``None`` means absent.
 
-    ``moved_to`` is the folder that keeps the old file, if it is not lost.
+    ``moved_to`` is the folder that keeps the old file, or its new name, if it is not lost.
     """
 
     path: str

@@ -44,6 +44,7 @@ def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
 
 
 def kept_remark(names: Collection[str], folder: str, cause: str) -> NamedWarning:
+    cause = cause if len(names) > 1 else cause.replace("applied them", "applied it")
     return Warn.IGNORED_FILES_KEPT.saying(
         f"delete leaves {named(names)} in {folder}, because {cause}"
     )

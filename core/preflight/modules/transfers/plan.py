@@ -296,11 +296,12 @@ class SyncPlan:
                 _hide(change) if self._digests.get(change.path) in self._private else change
                 for change in changes
             ]
-        if saved := {self._display(name) for name in self._saved}:
-            changes = [
-                replace(change, moved_to=self.saved_to) if change.path in saved else change
-                for change in changes
-            ]
+        moved = {self._display(name): self.saved_to for name in self._saved}
+        moved |= {self._display(old): self._display(new) for new, old in self.steps.renames.items()}
+        changes = [
+            replace(change, moved_to=moved[change.path]) if change.path in moved else change
+            for change in changes
+        ]
         if rest := changes[_MAX_CHANGES:]:
             values = [(change.path, change.before, change.after) for change in rest]
             digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]

@@ -886,7 +886,7 @@ def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
     bob.run("apply", "site.yml")
     for one in ("folder_emptied", "others_files_deleted"):
         output = " ".join(anna.run("apply", "site.yml", "--ignore-warning", one).split())
-        assert "because another checkout has applied them" in output
+        assert "because another checkout has applied it" in output
     assert files(player) == {"list", "a.mp4", "b.mp4"}
     anna.run("apply", "site.yml", "--ignore-warning", "folder_emptied,others_files_deleted")
     assert files(player) == {"list", "a.mp4"}

@@ -73,7 +73,8 @@ async def test_lfs_pointer_stands_for_the_film_on_the_target(
 
 async def test_lfs_pointer_renames_the_film_on_the_target(bench, tmp_path):
     dest = write_tree(tmp_path / "out", {"a.mp4": b"-" * 2000})
-    await bench.converge("sync", **copy_task("sync", tmp_path, {"en/b.mp4": pointer()}))
+    check = await bench.converge("sync", **copy_task("sync", tmp_path, {"en/b.mp4": pointer()}))
+    assert check.changes[0].moved_to == f"{dest}/en/b.mp4"
     assert read_tree(dest) == {"en": None, "en/b.mp4": b"-" * 2000}
 
 
