@@ -45,9 +45,9 @@ CONFIGURATION_STYLES = {
     Configuration.NEWER: "warning",
     Configuration.BEHIND: "would",
     Configuration.PENDING: "would",
-    Configuration.UNKNOWN: "warning",
+    Configuration.UNKNOWN: "in",
     Configuration.EDITED: "in",
-    Configuration.UNCHECKED: "",
+    Configuration.UNCHECKED: "in",
     Configuration.LOADING: "muted",
     Configuration.UP_TO_DATE: "muted",
 }
@@ -96,6 +96,8 @@ _CAUSES = {
 _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "up": lambda status: status.reachable,
     "up_to_date": lambda status: configuration_of(status) is Configuration.UP_TO_DATE,
+    "to_apply": lambda status: configuration_of(status).word == "to apply",
+    "to_check": lambda status: configuration_of(status).word == "to check",
     "down": lambda status: status.contact == "down",
     "nologin": lambda status: status.contact == "no_login",
     "unseen": lambda status: status.reachable is None,
@@ -368,7 +370,8 @@ def urgency(status: TargetStatus) -> tuple[int, ...]:
 def totals(targets: Sequence[TargetStatus]) -> dict[str, list[Item]]:
     """Count each target once for each answer. A narrow bar drops the harmless counts first."""
     conditions = Counter(map(condition_of, targets))
-    configurations = Counter(map(configuration_of, targets))
+    words = Counter(configuration_of(status).word for status in targets)
+    configurations = {each.word: each for each in Configuration}
     return {
         "health": [
             Item([(f"{conditions[each]} {each.word}", style)], 1 if each.is_down else 8)
@@ -376,9 +379,9 @@ def totals(targets: Sequence[TargetStatus]) -> dict[str, list[Item]]:
             if conditions[each]
         ],
         "playbooks": [
-            Item([(f"{configurations[each]} {each.word}", style)], _CONFIGURATION_RANKS[each] + 2)
-            for each, style in CONFIGURATION_STYLES.items()
-            if configurations[each]
+            Item([(f"{words[word]} {word}", CONFIGURATION_STYLES[each])], rank + 2)
+            for rank, (word, each) in enumerate(configurations.items())
+            if words[word]
         ],
     }
 

@@ -67,6 +67,7 @@ class Waves:
         self.open_halt = OpenHalt()  # in a check, of an earlier rollout
         self.changed = False
         self._soak_ends_at = 0.0
+        self._is_check = False
 
     def update(self, event: Event) -> None:
         """Apply one event."""
@@ -74,8 +75,11 @@ class Waves:
             self.plan = event.rollout
             self.passed_earlier = {name for wave in self.plan.waves for name in wave.passed}
             self._set_waves(self.plan.waves)
-        if self.plan is None:
+        if isinstance(event, RunStarted):
+            self._is_check = event.mode == "check"
+        if self._is_check:
             self.open_halt.update(event)
+        if self.plan is None:
             return
         self.outcome.update(event)
         match event:

@@ -25,11 +25,7 @@ from preflight.engine.concurrent_runs import (
     wait_for_runs,
     without_released,
 )
-from preflight.engine.halted_changes import (
-    edited_since,
-    halted_changes,
-    note_halt_on_waiting_targets,
-)
+from preflight.engine.halted_changes import halted_changes, is_edited, note_halt_on_waiting_targets
 from preflight.engine.note_settings import change_settings, note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
@@ -42,8 +38,10 @@ from preflight.engine.run_config import (
 )
 from preflight.engine.validation import validate_only_errors
 from preflight.errors import ConfigError
-from preflight.events import Event
+from preflight.events import Event, TargetFinished
 from preflight.events.bus import Bus, Sink
+from preflight.events.warning_gate import warning_event
+from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
@@ -66,12 +64,14 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
+from preflight.run.rollout.open_halt import OpenHalt
 from preflight.run.rollout.outcome import RolloutOutcome
 from preflight.run.rollout.planning import (
     going_on_without,
     left_behind,
     rollout_warnings,
     untested_handlers,
+    without_waves,
 )
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.state.digests import Digests, ensure_key, random_key
@@ -139,7 +139,12 @@ class Engine:
         if request.dry_run and request.health == "auto":
             with suppress(ConfigError):  # a check does not depend on its waves
                 self._rollout_of_apply = prepared.plan_rollout()
+        rollout = self._rollout or self._rollout_of_apply
+        resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
+        self._resumed = {name for w in resumed for name in w.targets if name not in w.passed}
+        self._halted_at = prepared.halted_at()
         self._outcome = RolloutOutcome()
+        self._open_halt: OpenHalt | None = None  # until a run without waves has warned of it
         if self._rollout is not None:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
@@ -185,7 +190,11 @@ class Engine:
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
         elif self._rollout_of_apply is None:
-            self._warnings += prepared.dropped_waves()
+            recorded = prepared.dropped_waves()
+            self._warnings += recorded
+            if prepared.has_fleet and not recorded:
+                self._open_halt = OpenHalt()
+                self.bus.add_sink(self._warn_of_noted_halt)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():
@@ -282,6 +291,15 @@ class Engine:
         if keep := self._prepared.settings.keep_runs:
             prune(project, keep)
 
+    def _warn_of_noted_halt(self, event: Event) -> None:
+        """Warn as soon as the targets' notes tell of a halt that the record does not have."""
+        if (halt := self._open_halt) is None:
+            return
+        halt.update(event)
+        if isinstance(event, TargetFinished) and halt.targets:
+            self._open_halt = None
+            self.bus.emit(warning_event(without_waves(halt.targets)))
+
     def _earlier_apply_of_review(self) -> str:
         """Return the id of a recorded run that has made changes with the same review, or ""."""
         review = self._request.review
@@ -341,8 +359,6 @@ class Engine:
             },
             targets=self._targets,
         )
-        rollout = self._rollout or self._rollout_of_apply
-        resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
         recorder = StateRecorder(
             paths,
             prepared.playbook_name,
@@ -356,7 +372,7 @@ class Engine:
             foresees=self._request.dry_run and self._request.health != "only",
             key_problem=key_problem,
             review=prepared.request.review,
-            halted_on={name for w in resumed for name in w.targets if name not in w.passed},
+            halted_on=self._resumed,
             others=prepared.other_playbooks(Digests(key)),
             definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )
@@ -368,6 +384,8 @@ class Engine:
 
     def _run_config(self, state_key: bytes, recorder: StateRecorder) -> RunConfig:
         prepared, request, digests = self._prepared, self._request, Digests(state_key)
+        has_waves = bool(self._rollout or self._rollout_of_apply)
+        halted_at = self._resumed.union(self._halted_at)
         return RunConfig(
             gallery=None
             if self._request.bundle
@@ -381,7 +399,7 @@ class Engine:
             ),
             playbook=prepared.playbook.path,
             configs=prepared.playbook.plugins,
-            notes=note_settings(prepared, self.run_id, self._rollout or self._rollout_of_apply),
+            notes=note_settings(prepared, self.run_id, halted_at, has_waves=has_waves),
             settings=prepared.settings,
             discovery=prepared.discovery,
             vault=prepared.vault,
@@ -477,10 +495,15 @@ class Engine:
 
     async def _warn_of_edits_before_a_retry(self) -> None:
         """Warn if a retry leaves the passed targets with content that has been edited since."""
-        retry, bases = self._request.retry, self._config.bases
-        if bases is None or retry is None or not retry.passed:
+        prepared, retry, bases = self._prepared, self._request.retry, self._config.bases
+        if bases is None or retry is None:
             return
-        if edited := await edited_since(self._prepared, bases, retry.passed):
+        plans = {plan.host.name: plan for plan in prepared.plans if plan.host.name in retry.passed}
+        if edited := [
+            name
+            for name, _, outcome in last_changes(prepared.project.folder, prepared.playbook, plans)
+            if await is_edited(prepared, plans[name], bases, outcome.applied[name])
+        ]:
             self.warn_at_start(left_behind(edited))
 
     def _find_other_runs(self) -> list[ActiveRun]:
@@ -526,7 +549,7 @@ class Engine:
             rollout_of_apply=self._rollout_of_apply,
             started_by="@".join(filter(None, [_user(), socket.gethostname()])),
             checkout=changes.checkout if changes else Checkout(),
-            halted_at=prepared.halted_at(),
+            halted_at=self._halted_at,
             sources=task_sources(prepared.playbook),
             plugin_digests={} if request.bundle else plugin_digests(prepared),
             has_health=prepared.playbook.has_health,

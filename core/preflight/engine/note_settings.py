@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import UTC, datetime
 from functools import partial
 
@@ -10,29 +11,31 @@ from msgspec.structs import replace
 from preflight.engine.preparation import Prepared
 from preflight.engine.read_files import ReadFiles
 from preflight.engine.run_config import task_definitions
-from preflight.events import Basis, RolloutPlan, TaskFinished
+from preflight.events import Basis, TaskFinished
 from preflight.events.types import timestamp
-from preflight.history.past_applies import past_applies
+from preflight.history.past_applies import last_changes, past_applies
 from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.notes.keeper import NoteSettings
 from preflight.notes.storage import Run
 from preflight.project.checkout import read_checkout
 from preflight.records.run_folders import is_script_in, runs_folder
-from preflight.run.rollout.outcome import PastApply, follow_rollout
+from preflight.run.rollout.outcome import PastApply
 from preflight.run.state.digests import Digests
 from preflight.system.threads import run_in_thread
 
 
-def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) -> NoteSettings:
-    """Only handlers and rollouts need a note. A bundle's state is on its target anyway."""
+def note_settings(
+    prepared: Prepared, run_id: str, halted_at: Collection[str], *, has_waves: bool
+) -> NoteSettings:
+    """``halted_at`` is what the record says. A bundle's state is on its target anyway."""
     request, playbook = prepared.request, prepared.playbook
-    handlers = {task.key: [*task.on_change] for task in playbook.main_tasks if task.on_change}
-    is_needed = bool(handlers) or rollout is not None
-    if not is_needed or request.bundle or request.health == "only":
+    if request.bundle or request.health == "only":
         return NoteSettings()
+    handlers = {task.key: [*task.on_change] for task in playbook.main_tasks if task.on_change}
     # No key is common to all checkouts. Only the login that runs these tasks gets their digests.
     definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
-    retried = _retried(prepared)
+    retried = _retried(prepared) if handlers or has_waves else None
+    halted = last_changes(prepared.project.folder, playbook, halted_at)
     retried_run = Run(retried.started.run_id, retried.started.ts) if retried else None
     return NoteSettings(
         project=prepared.project.project,
@@ -43,7 +46,7 @@ def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) 
         known_runs=_recorded_runs(prepared) - {run_id},
         retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), retried_run),
         retried_bases=_common_bases(retried) if retried else {},
-        halted_runs=_halted_runs(prepared, rollout) if rollout else {},
+        halted_runs={name: started.run_id for name, started, _ in halted},
         halts_count_at=frozenset(
             host.name for host in (*(p.host for p in prepared.plans), *prepared.unselected_hosts)
         ),
@@ -51,7 +54,8 @@ def note_settings(prepared: Prepared, run_id: str, rollout: RolloutPlan | None) 
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
         definitions={key: definitions[key] for key in handlers},
-        may_read=True,
+        has_waves=has_waves,
+        has_fleet=prepared.has_fleet,
         may_write=not request.dry_run,
     )
 
@@ -125,15 +129,3 @@ def _common_bases(past: PastApply) -> dict[str, Basis]:
                 sources=basis.sources if basis.sources == common.sources else "",
             )
     return bases
-
-
-def _halted_runs(prepared: Prepared, rollout: RolloutPlan) -> dict[str, str]:
-    """Return the last recorded rollout that changed each target with which this one would begin."""
-    resumed = (wave for wave in rollout.waves if wave.kind == "resumed")
-    targets = {name for wave in resumed for name in wave.targets if name not in wave.passed}
-    runs: dict[str, str] = {}
-    applies = iter(past_applies(prepared.project.folder, prepared.playbook.path))
-    while (left := targets - runs.keys()) and (past := next(applies, None)):
-        changed = left.intersection(follow_rollout(past.events).applied)
-        runs |= dict.fromkeys(changed, past.started.run_id)
-    return runs

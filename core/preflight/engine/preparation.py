@@ -26,7 +26,6 @@ from typing import TypeVar
 
 import msgspec
 
-from preflight.advice import Advice
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
@@ -65,7 +64,7 @@ from preflight.records.run_folders import runs_folder
 from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
-from preflight.run.rollout.planning import plan_waves
+from preflight.run.rollout.planning import plan_waves, without_waves
 from preflight.run.rollout.waves import is_all_at_once
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths, state_paths
@@ -73,7 +72,6 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
-from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_vault import encrypted_variables
@@ -96,7 +94,7 @@ from preflight.validation.variables import (
     undefined_in_conditions,
     unknown_groups,
 )
-from preflight.warnings import NamedWarning, Warn, WarningPolicy
+from preflight.warnings import NamedWarning, WarningPolicy
 
 T = TypeVar("T")
 
@@ -224,15 +222,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     def dropped_waves(self) -> list[NamedWarning]:
         """Warn that an apply without waves would follow a rollout that stopped."""
-        if self.request.bundle or self.request.health != "auto" or len(self.plans) < 2:
-            return []
-        names = first_few(sorted(self._to_resume([plan.host.name for plan in self.plans])), 3)
-        advice = Advice.WITHOUT_WAVES
-        return (
-            [Warn.ROLLOUT_STOPPED.saying(f"the last rollout stopped at {names}: {advice}")]
-            if names
-            else []
-        )
+        names = self._to_resume([plan.host.name for plan in self.plans]) if self.has_fleet else ()
+        return [without_waves(names)] if names else []
+
+    @property
+    def has_fleet(self) -> bool:
+        """Whether this is an ordinary check or apply of several targets, which could have waves."""
+        return not self.request.bundle and self.request.health == "auto" and len(self.plans) > 1
 
     def stopped_rollout_flags(self) -> RolloutOptions:
         """Return the flags of a rollout that stopped, which the next apply should keep."""

@@ -464,7 +464,7 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     ``status``: ok, failed, unreachable, refused, cancelled or not_started. A dry run names the
     health checks that an apply would run, and has a digest of them for a review.
     ``last_change`` is set if the target has stored this run as its last change.
-    In a dry run, ``noted_halts`` is set if the target remembers a rollout.
+    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout.
     ``warning`` is the name of the warning, set to ``error``, that failed it outside any task.
     """
 

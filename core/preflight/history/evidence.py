@@ -9,7 +9,7 @@ variables and the target's address. The :class:`Ledger` keeps the latest result 
 | the run starts | an unfinished :class:`Attempt` of its playbook |
 | a change begins | older results of the task go; it counts as died until it reports; its writes |
 | a task finishes | its :class:`Evidence`, as :meth:`Ledger.finish_task` decides |
-| the target finishes | the attempt's status; results of removed tasks go |
+| the target finishes | the attempt's status, or the one before; results of removed tasks go |
 
 Each update takes the next ``step``, so the order does not depend on the clock. The structs are
 stored as arrays: add fields at the end, and never reorder them.
@@ -34,6 +34,7 @@ _MAX_ERROR_CHARS = 1000
 _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one at once
 _PLUGIN_CRASH = re.compile(r"preflight-plugin-([\w-]+)[^\n]*; stderr:(.+)", re.DOTALL)
 _NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
+NOT_REACHED = ("unreachable", "not_started")
 WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
 """The reasons for which a reviewed apply leaves a change out."""
 
@@ -43,7 +44,8 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     ``status`` is the target's, with its ``reason``, or ``unfinished``. ``keys_checksum`` is that of
     the playbook's task keys, and is ``None`` for a run of a release that recorded no bases.
-    ``is_in_wave`` means that a rollout has found that the target needs a change.
+    ``is_in_wave`` means that a rollout has found that the target needs a change. While the run goes
+    on, ``previous`` is the attempt before it, which counts again if this one settles nothing.
     """
 
     at: str
@@ -54,6 +56,20 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
     step: int = 0
     reason: str = ""
     is_in_wave: bool = False
+    previous: Attempt | None = None
+    has_tags: bool = False
+
+    @property
+    def is_missed_apply(self) -> bool:
+        return self.mode == "apply" and self.status in NOT_REACHED
+
+    def finished(self, event: TargetFinished) -> Attempt | None:
+        """Return the attempt that counts once this one has ended."""
+        if self.mode == "check" and event.status in NOT_REACHED:
+            return self.previous
+        if self.has_tags and self.previous and self.previous.is_missed_apply:
+            return self.previous  # for the tasks that the tags have left out
+        return replace(self, status=event.status, reason=event.reason, previous=None)
 
     @property
     def is_unfinished_apply(self) -> bool:
@@ -150,14 +166,15 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         if (last := self.attempts.get(run.playbook)) is not None and last.is_unfinished_apply:
             self.displaced_applies[last.run_id] = last.step
         self.step += 1
-        self.attempts[run.playbook] = Attempt(
-            at, run.run_id, run.mode, status="unfinished", keys_checksum=checksum, step=self.step
-        )
+        attempt = Attempt(at, run.run_id, run.mode, "unfinished", checksum, self.step)
+        # A run that has died or goes on is no attempt to come back to.
+        previous = last.previous if last and last.status == "unfinished" else last
+        self.attempts[run.playbook] = replace(attempt, previous=previous)
 
-    def join_wave(self, run: Run) -> None:
+    def mark_attempt(self, run: Run, **fields: bool) -> None:
         attempt = self.attempts.get(run.playbook)
         if attempt is not None and attempt.run_id == run.run_id:
-            self.attempts[run.playbook] = replace(attempt, is_in_wave=True)
+            self.attempts[run.playbook] = replace(attempt, **fields)
 
     def begin_change(self, run: Run, event: TaskStarted) -> None:
         """Count a task as died until it finishes, and drop what was found for it on other bases."""
@@ -180,6 +197,8 @@ class Ledger(msgspec.Struct, omit_defaults=True):
 
     def finish_task(self, run: Run, event: TaskFinished) -> None:
         """Record a task's result. The first branch that applies decides."""
+        if event.reason == Reason.TAG_FILTERED:
+            self.mark_attempt(run, has_tags=True)
         if event.basis is None:
             self._finish_without_basis(run, event)
             return
@@ -233,7 +252,9 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         self.displaced_applies.pop(run.run_id, None)
         attempt = self.attempts.get(run.playbook)
         if attempt is not None and attempt.run_id == run.run_id:
-            self.attempts[run.playbook] = replace(attempt, status=event.status, reason=event.reason)
+            del self.attempts[run.playbook]
+            if counting := attempt.finished(event):
+                self.attempts[run.playbook] = counting
         counts: dict[str, int] = {}
         for identity, entry in reversed(list(self.evidence.items())):
             if entry.playbook == run.playbook:

@@ -8,11 +8,12 @@ from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import ConfigError
-from preflight.events import Event, decode
+from preflight.events import Event, RunStarted, decode
 from preflight.history.target_history import playbook_name
+from preflight.project.playbook.model import Playbook
 from preflight.records.run_folders import PastRun, list_runs
 from preflight.request import load_request
-from preflight.run.rollout.outcome import PastApply
+from preflight.run.rollout.outcome import PastApply, RolloutOutcome, follow_rollout
 
 
 def past_applies(
@@ -33,6 +34,18 @@ def past_applies(
         if other == name or other in imports or os.path.abspath(playbook) in files:
             is_partial = bool(tags) or other != name
             yield PastApply(run.started, run.finished, is_partial, _events(run), tags)
+
+
+def last_changes(
+    project: Path, playbook: Playbook, targets: Iterable[str]
+) -> Iterator[tuple[str, RunStarted, RolloutOutcome]]:
+    """Yield each target that a recorded rollout has changed, with the last one that did."""
+    left, applies = set(targets), past_applies(project, playbook.path)
+    while left and (past := next(applies, None)):
+        outcome = follow_rollout(past.events)
+        for name in sorted(left.intersection(outcome.applied)):
+            left.remove(name)
+            yield name, past.started, outcome
 
 
 def _events(run: PastRun) -> Iterator[Event]:

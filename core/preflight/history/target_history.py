@@ -285,7 +285,7 @@ class _Summary:
         elif isinstance(event, RolloutPlanned):
             for wave in event.waves:
                 for target in set(wave.targets).difference(wave.passed, event.offline):
-                    self._ledger(target).join_wave(run)
+                    self._ledger(target).mark_attempt(run, is_in_wave=True)
         elif isinstance(event, RunStarted) and examines_tasks:
             self._begin_run(run, event, reader.groups)
 

@@ -109,6 +109,7 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     has_launcher: bool = False  # the machine runs apps, and this login can tell them of a change
     unelevated: bool = False  # a local Windows run without administrator rights
     change_notes: tuple[str, ...] = ()  # see preflight.notes.changes
+    note: str = ""  # the content of the target's ``note_file``
 
 
 class Source(Protocol):
@@ -215,6 +216,9 @@ class Target(Machine, Protocol):
     Raises :class:`preflight.errors.TargetUnreachable` on entering, or when the link is lost
     before anything was started; :class:`preflight.errors.TargetError` when an operation fails.
     """
+
+    note_file: str
+    """The name of a playbook's note, which the login then brings. Set it before entering."""
 
     @property
     def name(self) -> str:

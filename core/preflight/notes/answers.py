@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
-from typing import TypeAlias, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import TypeAlias
 
 import msgspec
-from msgspec.structs import replace
 
 from preflight.notes.storage import Due, Halt
-
-T = TypeVar("T")
 
 
 class NotedHandler(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,24 +35,3 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
 
 HaltedChanges: TypeAlias = Callable[[list[str], list[Halt]], Awaitable[dict[str, set[str]]]]
 """Finds the tasks that broke absent targets: those that the record names, and those of halts."""
-
-
-def still_broken(notes: Mapping[T, EarlierRollouts]) -> list[T]:
-    """Return the targets that a rollout broke, unless a later one has gone on without them."""
-    latest = max((each.passed_at for each in notes.values()), default="")
-    return [key for key, each in notes.items() if each.broken_at and each.broken_at >= latest]
-
-
-def open_halts(notes: Mapping[str, EarlierRollouts]) -> list[Halt]:
-    """Return what the targets that have answered know about broken ones that have not.
-
-    A task is no longer a suspect once a later run has changed a target with it, which then passed.
-    """
-    halts = {(halt.run, halt.target): halt for each in notes.values() for halt in each.halts}
-    silent = (halt for halt in halts.values() if halt.target not in notes)
-    return [replace(halt, suspects=halt.suspects - _passed_since(halt, notes)) for halt in silent]
-
-
-def _passed_since(halt: Halt, notes: Mapping[str, EarlierRollouts]) -> set[str]:
-    passes = (each for note in notes.values() for each in note.passed_tasks.items())
-    return {task for task, at in passes if at > halt.run.started_at}

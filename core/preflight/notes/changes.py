@@ -1,8 +1,7 @@
 """The change notes of a target: who last changed it with each playbook, and from which commit.
 
-Every login needs them, so they are separate from the playbook's note, which takes a round trip to
-read. Each is one short line in a file of its own. The script that identifies a machine at login
-sends all those of the target, and ``Account.change_notes`` has them.
+Each is one short line in a file of its own, because a run compares its commit with those of all
+playbooks. The login brings them, in ``Account.change_notes``.
 """
 
 from __future__ import annotations
@@ -89,11 +88,10 @@ class ChangeTracker:
     def __init__(
         self,
         settings: ChangeSettings | None = None,
-        warn: Callable[[NamedWarning], None] = lambda _: None,
+        tell: Callable[[str], None] = lambda _: None,
     ) -> None:
         self._settings = settings
-        self._warn = warn
-        self._warned_of: set[str] = set()  # a rollout logs in twice
+        self._tell = tell
         self._account: Account | None = None  # as the last login found it
         self._has_tried = False
         self._writing = asyncio.Lock()  # background tasks wait for the note too
@@ -107,15 +105,13 @@ class ChangeTracker:
             return None
         return newer_commit(account, settings.note.project, settings.checkout)
 
-    def compare(self, account: Account) -> None:
-        """Warn if the target has work on this project that an apply could undo."""
+    def compare(self, account: Account) -> NamedWarning | None:
+        """Return a warning if the target has work on this project that an apply could undo."""
         if (settings := self._settings) is None:
-            return
+            return None
         self._account = account
         self.overrules_note = _is_overruled(account, settings)
-        if (warning := _warning(account, settings)) and str(warning) not in self._warned_of:
-            self._warned_of.add(str(warning))
-            self._warn(warning)
+        return _warning(account, settings)
 
     async def overrule_note(self, target: Target) -> None:
         if self._settings:
@@ -160,7 +156,20 @@ class ChangeTracker:
             is_overtaken = is_late and self._is_newer(await read_file(target, name))
             if not is_overtaken and await write_file(target, name, line.encode()):
                 self.written = note.summary()
+                self._name_unknown_commit()
             self._has_tried = True
+
+    def _name_unknown_commit(self) -> None:
+        """A shallow clone goes by the dates, and so may undo a commit that was never pushed."""
+        account, settings = self._account, self._settings
+        if not (account and settings and settings.checkout.shallow_history) or self._has_tried:
+            return
+        for note in _of_playbook(_notes_to_compare(account, settings), settings):
+            if note.commit not in settings.checkout.shallow_history:
+                self._tell(
+                    f"this replaces {_playbook_and_commit(note)}, which {note.user or 'somebody'} "
+                    "has applied: a shallow clone cannot tell whether it has that commit"
+                )
 
     def _is_newer(self, line: str) -> bool:
         """Return whether a note has come since the login, and has work that this checkout lacks."""
@@ -223,14 +232,15 @@ def _notes_to_compare(account: Account, settings: ChangeSettings) -> list[Change
 
 
 def _is_overruled(account: Account, settings: ChangeSettings) -> bool:
-    """Return whether the note has work that may never reach a checkout, and would warn for ever.
+    """Return whether the note has work that this checkout lacks, and the target can do without.
 
-    After an apply of all tasks, the target no longer depends on that work.
+    That is so after an apply of all tasks. The work may never arrive, and would warn for ever.
     """
     checkout = settings.checkout
     notes = _of_playbook(_notes_to_compare(account, settings), settings)
     has_stale_edits = _latest_with_edits(notes, checkout) and not checkout.first_edit
-    return settings.runs_all_tasks and bool(has_stale_edits or _missed(notes, checkout))
+    is_lacking = has_stale_edits or _missed(notes, checkout) or _newest_lacking(notes, checkout)
+    return settings.runs_all_tasks and bool(is_lacking)
 
 
 def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[ChangeNote]:

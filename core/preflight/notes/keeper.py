@@ -1,14 +1,15 @@
 """Keep one target's note during a run.
 
-The note says what last happened on the target. It beats the controller's record only where it names
-the recorded run and shows what followed, so a note that could not be written cancels nothing.
+The note says what last happened on the target, and comes with the login. It beats the controller's
+record only where it names the recorded run and shows what followed, so a note that could not be
+written cancels nothing. An apply without waves or handlers starts no note, but updates one.
 
 =========================================  ===============================================
 a task is about to make a change           the run is noted, and the task's handlers are due
 the target's tasks have ended              only those stay that the state still has as due
 a handler has run for another controller   that entry is done, so its state can drop it
 a rollout leaves a healthy target failing  it is noted as broken
-an apply finds it healthy                  it is no longer broken
+it is healthy, or applied without waves    it is no longer broken
 a rollout breaks another target and halts  that is noted, until a suspect task runs here
 =========================================  ===============================================
 """
@@ -27,7 +28,7 @@ from msgspec.structs import replace
 from preflight.events import Basis, HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
 from preflight.notes.answers import EarlierRollouts, NotedHandler
-from preflight.notes.storage import Due, Halt, Note, Run, read_note, write_note
+from preflight.notes.storage import Due, Halt, Note, Run, decode_note, read_file, write_file
 from preflight.warnings import NamedWarning, Warn
 
 T = TypeVar("T")
@@ -52,7 +53,8 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     changing_tasks: frozenset[str] = frozenset()
     handlers: dict[str, list[str]] = {}  # with their causes
     definitions: dict[str, str] = {}  # the digest of each handler as it is written
-    may_read: bool = False
+    has_waves: bool = False
+    has_fleet: bool = False  # it has several targets, and so could have waves
     may_write: bool = False
 
 
@@ -68,7 +70,6 @@ class NoteKeeper:
         self._warn = warn
         self._run = Run(self._settings.run_id, self._settings.started_at)
         self._target: Target | None = None
-        self._file = ""
         self._found = self._note = Note()  # before this run's first change, and now
         self._stored: Note = Note()  # as last read
         self._has_changed = False
@@ -76,16 +77,18 @@ class NoteKeeper:
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
         self._writing = asyncio.Lock()  # background tasks share the note
 
-    async def open(self, target: Target) -> None:
+    def attach(self, target: Target) -> Target:
+        """Have a new target's login bring the note, and return the target."""
+        if self._settings.run_id:
+            key = repr([self._settings.project, self._settings.playbook, target.name]).encode()
+            target.note_file = f"{hashlib.sha256(key).hexdigest()[:32]}.json"
+        return target
+
+    def open(self, target: Target) -> None:
         """Use this connection from now on."""
-        settings, is_first = self._settings, self._target is None
-        if not settings.may_read:
-            return
-        key = repr([settings.project, settings.playbook, target.name]).encode()
-        self._target, self._file = target, f"{hashlib.sha256(key).hexdigest()[:32]}.json"
+        is_first, self._target = self._target is None, target
         if not self._has_changed:
-            await self._read()
-            self._found = self._note
+            self._found = self._take_over(target.account.note)
         if is_first and (others := self._runs_since_retried()):
             self._warn(
                 Warn.CHECKOUT_OUTDATED.saying(
@@ -96,7 +99,10 @@ class NoteKeeper:
 
     @property
     def may_write(self) -> bool:
-        return self._settings.may_write
+        settings = self._settings
+        return settings.may_write and bool(
+            settings.has_waves or settings.handlers or self._note != Note()
+        )
 
     @property
     def earlier_rollouts(self) -> EarlierRollouts:
@@ -170,7 +176,7 @@ class NoteKeeper:
         self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
     ) -> HealthChecked:
         """Note a result, unless it is about another run's change. Return it with that run."""
-        if health.phase == "soak":
+        if health.phase == "soak":  # the checks take time, so the login's note may be outdated
             await self._read()
         await self._update(partial(self._with_health, health, earlier))
         if health.phase != "before":
@@ -197,6 +203,8 @@ class NoteKeeper:
             runs = {run.id for run in note.runs}
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
             note = replace(note, changed_by=kept | latest)
+        if not (self._settings.has_waves or self._settings.has_tags):  # it takes over from a halt
+            note = replace(note, broken_at="", broken_by="")
         if not self._settings.handlers:
             return note
         unknown = self._due_from_other_controllers()
@@ -260,8 +268,13 @@ class NoteKeeper:
         return [key for key, causes in self._settings.handlers.items() if cause in causes]
 
     async def _read(self) -> Note:
+        if not (self._target and self._target.note_file):
+            return self._note
+        return self._take_over(await read_file(self._target, self._target.note_file))
+
+    def _take_over(self, text: str) -> Note:
         """Take over the target's note if another run has written it, and return the current one."""
-        stored = await read_note(self._target, self._file) if self._target else Note()
+        stored = decode_note(text)
         if stored in (Note(), self._stored):  # unreadable, or nothing new
             return self._note
         if stored.runs and (last := stored.runs[-1]) != self._run:
@@ -273,9 +286,11 @@ class NoteKeeper:
 
     async def _update(self, edit: Callable[[Note], Note]) -> None:
         async with self._writing:
-            if self._settings.may_write and self._target and edit(self._note) != self._note:
+            if self.may_write and self._target and edit(self._note) != self._note:
                 self._note = edit(await self._read())
-                await write_note(self._target, self._file, self._note)
+                await write_file(
+                    self._target, self._target.note_file, msgspec.json.encode(self._note)
+                )
 
 
 def _latest(entries: Iterable[T]) -> tuple[T, ...]:

@@ -77,16 +77,12 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     broken_by: str = ""  # the id of that run
 
 
-async def read_note(target: Target, name: str) -> Note:
-    """Return the note in the file ``name``, or an empty one."""
+def decode_note(text: str) -> Note:
+    """Return the note, or an empty one if it is missing or damaged."""
     try:
-        return msgspec.json.decode(await read_file(target, name), type=Note)
-    except msgspec.DecodeError:
+        return msgspec.json.decode(text, type=Note)
+    except (msgspec.DecodeError, UnicodeError):
         return Note()
-
-
-async def write_note(target: Target, name: str, note: Note) -> None:
-    await write_file(target, name, msgspec.json.encode(note))
 
 
 async def read_file(target: Target, name: str) -> str:

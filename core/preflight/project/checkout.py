@@ -35,6 +35,7 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     committed_at: int = 0  # in Unix time; 0 for a bundle, which has only the hash
     authorship: str = ""  # stands for the commit's author and their date, which a rebase keeps
     authorships: frozenset[str] = frozenset()  # of the whole history; a shallow clone knows none
+    shallow_history: frozenset[str] = frozenset()  # the commits that a shallow clone has
     folder: str = ""  # of the project, inside its repository
     roots: frozenset[str] = frozenset()  # the commits without parents; a shallow clone knows none
     shared_at: int = 0  # the time of the newest commit in the history that a remote has too
@@ -125,6 +126,7 @@ def read_checkout(
         committed_at=committed_at,
         authorship=authorships[0],
         authorships=frozenset(authorships if is_whole else ()),
+        shallow_history=frozenset(() if is_shallow == "false" else (each[1] for each in history)),
         folder=folder,
         roots=frozenset(each for _, each, *parents in history if is_whole and not parents),
         shared_at=shared_at,

@@ -1,5 +1,8 @@
 """The last contact with each target of a project, cached in one file.
 
+Runs, ``facts`` and ``screenshot`` record its time and error, the system, and the MAC address.
+``facts`` adds the facts, except for ``env`` and ``own``, which may contain secrets.
+
 The cache outlives the run records. Failing to read or write it never fails a command.
 """
 

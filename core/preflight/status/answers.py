@@ -57,6 +57,11 @@ class Configuration(StrEnum):
 
     @property
     def word(self) -> str:
+        """What people read. It says what to do, and the reason has the detail."""
+        if self in (self.BEHIND, self.PENDING):
+            return "to apply"
+        if self in (self.UNKNOWN, self.EDITED, self.UNCHECKED):
+            return "to check"
         return self.value.replace("_", " ")
 
 
@@ -78,6 +83,13 @@ def _has_cause(*causes: Cause) -> Callable[[TargetStatus], bool]:
     return lambda status: any(each.cause in causes for each in status.uncertainties)
 
 
+def _needs_check(status: TargetStatus) -> bool:
+    """A refused login is about the other answer."""
+    has_playbook = status.assessment is not None and status.assessment.playbooks
+    causes = {each.cause for each in status.uncertainties}
+    return not has_playbook or bool(causes - {Cause.NO_LOGIN})
+
+
 # The first rule that holds gives the answer.
 _RULES: Sequence[tuple[Configuration, Callable[[TargetStatus], bool]]] = (
     (Configuration.PAUSED, lambda status: status.active_run_waits is not None),
@@ -90,7 +102,7 @@ _RULES: Sequence[tuple[Configuration, Callable[[TargetStatus], bool]]] = (
     (Configuration.BEHIND, _has_cause(Cause.MISSED)),
     (Configuration.UNKNOWN, cannot_check),
     (Configuration.EDITED, _has_cause(*_EDITS)),
-    (Configuration.UNCHECKED, lambda status: status.pending is None),
+    (Configuration.UNCHECKED, _needs_check),
 )
 
 

@@ -504,7 +504,8 @@ class _Assessor:
             today = with_plugin(today, playbook.plugin_digests.get(inputs.spec.module, ""))
             if today == basis:
                 return _as_recorded(entry)
-            outdated = outdated or _because(_what_changed(basis, today), entry)
+            if task.attempt is not None:  # or else only other playbooks have run this task
+                outdated = outdated or _because(_what_changed(basis, today), entry)
         identity = definition, playbook.locations[key]
         if without_basis := self._ledger.evidence.get(legacy_identity(playbook.name, key)):
             return _Verdict(identity, without_basis, is_pending=True)
@@ -522,7 +523,7 @@ class _Assessor:
             is_apply = attempt.mode == "apply"
             if attempt.status == "unfinished" and (is_apply or uncertainty is not None):
                 uncertainty = _because(Cause.DIED, attempt)
-            elif is_apply and attempt.status in ("unreachable", "not_started"):
+            elif attempt.is_missed_apply:
                 uncertainty = _because(Cause.MISSED, attempt)
         if uncertainty and uncertainty.cause is Cause.DIED and uncertainty.run_id in self._live:
             return replace(uncertainty, cause=Cause.RUNNING)

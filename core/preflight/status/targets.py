@@ -24,6 +24,7 @@ from preflight.events import (
     to_json,
 )
 from preflight.events.types import timestamp
+from preflight.history.evidence import NOT_REACHED
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory, summarize_runs
 from preflight.project.inventory.hosts import Host
@@ -85,8 +86,11 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
     @property
     def last_unrefused_result(self) -> Result | None:
-        """Like :attr:`last_result`, but a refusal that changed nothing does not count."""
+        """Like :attr:`last_result`, without the refusals and checks that have done nothing."""
         results = (each for each in self.history.results if each.at >= self.sighting.moved_at)
+        results = (
+            each for each in results if each.mode == "apply" or each.status not in NOT_REACHED
+        )
         return next((each for each in results if each.status != "refused" or each.changed), None)
 
     @property

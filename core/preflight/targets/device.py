@@ -19,6 +19,7 @@ class DeviceTarget:
 
     def __init__(self, host: Host) -> None:
         self.name = host.name
+        self.note_file = ""
         self.endpoint = host.address, host.port
         self.info = TargetInfo(name="device", runtime_kind=NO_SHELL)
         self.account = Account()

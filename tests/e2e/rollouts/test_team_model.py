@@ -11,6 +11,7 @@ import shlex
 import shutil
 import tempfile
 from pathlib import Path
+from random import Random
 
 import pytest
 from hypothesis import HealthCheck, Phase, settings
@@ -43,7 +44,8 @@ class Team(RuleBasedStateMachine):
         monkeypatch.setattr(LocalTarget, "venue", self, raising=False)
         self.wanted = self.last_good = "version 0"
         self.versions, self.offer, self.repaired = 0, None, set()
-        self.page = ""
+        self.page, self.has_waves, self.levels = "", True, {"newer_commit": "error"}
+        self.switched_off = set()
         for name in NAMES:
             (self.folder / name).write_text(self.wanted)
 
@@ -54,6 +56,8 @@ class Team(RuleBasedStateMachine):
         return bool(re.search(f"{harm} [a-c]*{name}", self.content(name)))
 
     def is_silent(self, name):
+        if name in self.switched_off:
+            return True
         return self.suffers(name, "silences") and (name, self.content(name)) not in self.repaired
 
     def having(self, content):
@@ -66,7 +70,7 @@ class Team(RuleBasedStateMachine):
             shutil.rmtree(project, ignore_errors=True)
         project.mkdir(exist_ok=True)
         hosts = [{"name": name, "transport": "local"} for name in NAMES]
-        config = {"inventory": {"hosts": hosts}, "warnings": {"newer_commit": "error"}}
+        config = {"inventory": {"hosts": hosts}, "warnings": self.levels}
         (project / "preflight.yml").write_text(json.dumps(config))
         screen = f"{self.folder}/{{{{ target.name }}}}"
         playbook = {
@@ -74,12 +78,14 @@ class Team(RuleBasedStateMachine):
             "tasks": [{"name": "Show", "file": {"dest": screen, "content": self.wanted}}],
             "health": [sh(f"! grep -q 'darkens [a-c]*{{{{ target.name }}}}' {screen}")],
         }
+        if not self.has_waves:
+            del playbook["rollout"]
         if self.page:
             page = {"dest": f"{screen}.page", "content": self.page}
             playbook["tasks"].append({"tags": "content", "file": page})
         (project / "site.yml").write_text(json.dumps(playbook))
         self.monkeypatch.chdir(project)
-        code = run([*words, "--no-ui"])
+        code = run([*words] if words[0] == "status" else [*words, "--no-ui"])
         return code, self.capfd.readouterr().out
 
     def apply(self, checkout, *words):
@@ -92,6 +98,20 @@ class Team(RuleBasedStateMachine):
             (offer,) = re.findall(r"^Next.*?: preflight (.*)", output, re.MULTILINE)
             self.offer = checkout, *shlex.split(offer)
         return code, output
+
+    def try_out(self, checkout, *words):
+        """Run a command, and undo it. Return its output, and what the machines showed then."""
+        before = Path(tempfile.mkdtemp(dir=self.folder.parent)) / "team"
+        shutil.copytree(self.folder, before)
+        _, output = self.command(checkout, *words)
+        contents = [self.content(name) for name in NAMES]
+        shutil.rmtree(self.folder)
+        before.rename(self.folder)
+        return output, contents
+
+    def words_for_playbooks(self):
+        _, output = self.command("laptop", "status", "--output", "json")
+        return [target["configuration"] for target in json.loads(output)]
 
     def edit(self, effect=""):
         self.versions += 1
@@ -162,6 +182,74 @@ def test_generated_histories(new_team):
     run_state_machine_as_test(new_team, settings=limits)
 
 
+def live_through_a_day(team, random):
+    """Let the laptop apply or check something, while some machines are switched off."""
+    team.switched_off = {name for name in NAMES if random.random() < 0.2}
+    team.has_waves = random.random() < 0.8
+    if effect := random.choice([None, "mends", f"darkens {NAMES}", f"silences {NAMES}"]):
+        team.edit(effect)
+    team.command("laptop", random.choice(["apply", "apply", "check"]), "site.yml")
+    team.switched_off, team.has_waves = set(), True
+    team.repaired |= {(name, team.content(name)) for name in NAMES}
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))))
+def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed):
+    team, random = new_team(), Random(seed)
+    for _ in range(random.randrange(3)):
+        live_through_a_day(team, random)
+    team.edit("mends")
+    team.apply("laptop")
+    team.edit(f"{random.choice(['darkens', 'silences'])} {NAMES}")
+    team.apply("laptop")
+    (broken,) = team.having(team.wanted)
+    team.switched_off = set(random.sample(NAMES, random.randrange(2)))
+
+    def answers(*words):
+        outputs, contents = zip(*(team.try_out(by, *words) for by in ("laptop", "ci")), strict=True)
+        said = [set(re.findall(r"rollout stopped at (\w+)|(Halted)", each)) for each in outputs]
+        assert said[0] == said[1], outputs
+        assert contents[0] == contents[1]
+        return said[0], contents[0].count(team.wanted)
+
+    assert answers("check", "site.yml") == ({(broken, "")}, 1)
+    assert answers("apply", "site.yml")[1] == 1
+    team.has_waves = False
+    assert answers("check", "site.yml") == ({(broken, "")}, 1)
+    assert answers("apply", "site.yml")[0] == {(broken, "")}
+    team.levels = {"rollout_stopped": "error"}
+    assert team.try_out("ci", "apply", "site.yml")[1].count(team.wanted) == 1
+
+    team.levels, team.switched_off = {}, set()
+    team.repaired.add((broken, team.wanted))
+    team.edit("mends")
+    team.apply("ci")
+    assert "A halt is open" not in team.command("laptop", "check", "site.yml")[1]
+    assert "rollout" not in team.command("ci", "apply", "site.yml")[1].replace(str(team.folder), "")
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "4"))))
+def test_a_check_that_reaches_no_machine_changes_no_word_for_playbooks(new_team, seed):
+    team, random = new_team(), Random(seed)
+    for _ in range(5):
+        live_through_a_day(team, random)
+        before, team.switched_off = team.words_for_playbooks(), set(NAMES)
+        team.command("laptop", "check", "site.yml")
+        assert team.words_for_playbooks() == before
+
+
+def test_a_missed_apply_stays_known_after_a_run_with_other_tags(new_team):
+    team = new_team()
+    team.page = "new"
+    team.apply("laptop")
+    team.edit()
+    team.switched_off = {"b"}
+    team.apply("laptop")
+    team.switched_off = set()
+    team.command("laptop", "apply", "site.yml", "--tags", "content")
+    assert team.words_for_playbooks() == ["up_to_date", "behind", "up_to_date"]
+
+
 @pytest.mark.parametrize("second", ["laptop", "ci"])
 @pytest.mark.parametrize("way_on", ["leave it out", "switch it on"])
 def test_a_machine_that_was_only_switched_off_in_its_soak_blocks_nothing_for_good(
@@ -213,9 +301,8 @@ def test_a_checkout_without_the_bad_change_does_not_release_it(halted):
 
 
 def test_a_repaired_machine_with_a_newer_commit_is_not_taken_for_silent(halted, monkeypatch):
-    def compare(tracker, account):
-        if warned.pop(0):
-            tracker._warn(Warn.NEWER_COMMIT.saying("run `git pull` first"))
+    def compare(_tracker, _account):
+        return Warn.NEWER_COMMIT.saying("run `git pull` first") if warned.pop(0) else None
 
     (halted.folder / "a").write_text(halted.last_good)
     warned = [True, False, False]

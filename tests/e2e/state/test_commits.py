@@ -296,21 +296,50 @@ def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
     office.apply()
     office.git("reset", "--hard")
     office.run("apply", "site.yml", "--tags", "page")
-    assert "(such as site.yml)" in laptop.run("apply", "site.yml", code=1)
+    laptop.write("site.yml", laptop.read("site.yml").replace("three", "four"))
+    assert "(such as site.yml)" in laptop.run("check", "site.yml", code=1)
     office.apply()
-    assert "newer_commit" not in laptop.run("apply", "site.yml")
+    assert "newer_commit" not in laptop.run("check", "site.yml")
 
 
 @pytest.mark.parametrize("flags", [(), ("--waves", "1,rest")])
-def test_one_apply_on_purpose_ends_the_warning_of_a_squashed_commit(team, flags):
+def test_an_apply_that_changes_nothing_ends_the_warning_of_a_squashed_commit(team, flags):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.user = "ben"
     office.git("commit", "--amend", "--reset-author", "--no-edit")
     laptop.git("pull")
-    laptop.run("check", "site.yml", "--ignore-warning", "newer_commit")
-    assert "may have to push it" in laptop.run("apply", "site.yml", *flags, code=1)
-    laptop.run("apply", "site.yml", *flags, "--ignore-warning", "newer_commit")
-    assert "newer_commit" not in laptop.run("apply", "site.yml")
+
+    def is_stopped():
+        (office.machines / "a").write_text("edited by hand")
+        output = laptop.run("check", "site.yml", code=None)
+        (office.machines / "a").write_text("two")
+        return "may have to push it" in output
+
+    assert "newer_commit" not in laptop.run("check", "site.yml")
+    laptop.apply("--tags", "page", *flags)
+    assert is_stopped()
+    assert "newer_commit" not in laptop.apply(*flags)
+    assert not is_stopped()
+
+
+def test_a_newer_commit_stops_even_the_tasks_that_always_run(team):
+    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    page = json.loads(laptop.read("site.yml"))["tasks"][0]
+    laptop.playbook(page, {**sh(f"touch {office.machines}/ran"), "always": True})
+    assert "Left alone" in laptop.apply(code=1)
+    assert not (office.machines / "ran").exists()
+
+
+@pytest.mark.parametrize(("depth", "is_named"), [(1, True), (2, False)])
+def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth, is_named):
+    office, _, replaced = team(warnings={"newer_commit": "error"})
+    office.commit("three", warnings={"newer_commit": "error"})
+    job = Clone(tmp_path / "job")
+    office.git("clone", f"--depth={depth}", office.folder.as_uri(), str(job.folder))
+    output = job.apply().replace(str(tmp_path), "")
+    assert output.count(f"this replaces site.yml from commit {replaced[:7]}") == is_named
+    assert "warning" not in output
+    assert "this replaces" not in job.apply()
 
 
 @pytest.mark.parametrize(("level", "code"), [({}, 0), ({"newer_commit": "error"}, 1)])
@@ -457,12 +486,14 @@ def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
         ]
 
 
-async def test_reading_costs_no_script_and_writing_one(tmp_path, monkeypatch):
+@pytest.mark.parametrize("has_handler", [False, True])
+async def test_reading_costs_no_script_and_writing_one(tmp_path, monkeypatch, has_handler):
     scripts = mock.create_autospec(LocalTarget.exec, side_effect=LocalTarget.exec)
     monkeypatch.setattr(LocalTarget, "exec", scripts)
     site = ReviewedSite(tmp_path)
-    site.playbook({name: {"file": {"dest": "{{ root }}/" + name, "content": "x"}} for name in "pq"})
-    for writes in (1, 0):
+    tasks = {name: {"file": {"dest": "{{ root }}/" + name, "content": "x"}} for name in "pq"}
+    site.playbook(tasks | ({"r": {**sh("true"), "on_change": ["q"]}} if has_handler else {}))
+    for writes in (9 if has_handler else 1, 0):  # a playbook's note is read again before a write
         scripts.reset_mock()
         assert (await site.run(settings={"processes": 1})).code == 0
         probe, *others = (call.args[1] for call in scripts.call_args_list)

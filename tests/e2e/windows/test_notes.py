@@ -1,9 +1,10 @@
 """A Windows target keeps its notes."""
 
+import msgspec
 import pytest
 
 from preflight.notes.changes import file_prefix
-from preflight.notes.storage import Due, Note, read_note, write_file, write_note
+from preflight.notes.storage import Due, Note, decode_note, read_file, write_file
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import TRANSPORTS, open_target, shares_powershell
 
@@ -11,10 +12,10 @@ pytestmark = shares_powershell("powershell-agent")
 
 
 async def test_a_note_is_created_and_replaced(target):
-    assert await read_note(target, "a.json") == Note()
+    assert decode_note(await read_file(target, "a.json")) == Note()
     for note in (Note(due=(Due("it's $né", "page", "run"),)), Note(broken_by="run")):
-        await write_note(target, "a.json", note)
-        assert await read_note(target, "a.json") == note
+        await write_file(target, "a.json", msgspec.json.encode(note))
+        assert decode_note(await read_file(target, "a.json")) == note
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
@@ -23,6 +24,9 @@ async def test_a_login_brings_the_change_notes_of_its_own_target(tmp_path, trans
         assert target.account.change_notes == ()
         for name, key in [(target.name, "a"), (target.name, "b"), ("other", "c")]:
             assert await write_file(target, f"{file_prefix(name)}{key}.json", f"{key}\n".encode())
+        assert await write_file(target, "0123.json", "né".encode())
+        target.note_file = "0123.json"
         await target.__aexit__(None, None, None)
         await target.__aenter__()
         assert sorted(filter(None, target.account.change_notes)) == ["a", "b"]
+        assert target.account.note == "né"

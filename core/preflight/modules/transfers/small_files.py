@@ -1,5 +1,7 @@
 """Let a folder's small files travel as one compressed stream, with no process for each of them.
 
+Over SSH the stream is a tar archive. Over WinRM it is a series of packs that the agent unpacks.
+
 One ``mv`` moves many files only if they already have their final names. So on a POSIX target, the
 small files of a folder are staged in *groups*: subfolders in which they keep their names. A group
 is named after all its content, so what an interrupted upload has left there is still valid.

@@ -1,4 +1,9 @@
-"""``reboot`` on Windows."""
+r"""``reboot`` on Windows.
+
+It ends when the boot time has changed, and the key ``Winlogon\AutoLogonChecked`` exists. The need
+for a restart is noted in the volatile key ``SOFTWARE\PreflightRebootRequired``, in ``HKLM`` or,
+without administrator rights, in ``HKCU``.
+"""
 
 from __future__ import annotations
 

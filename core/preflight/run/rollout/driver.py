@@ -27,7 +27,7 @@ from preflight.events import (
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.events.warning_gate import warning_event
-from preflight.notes.answers import HaltedChanges, open_halts, still_broken
+from preflight.notes.answers import HaltedChanges
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
 from preflight.run.rollout.held_changes import HeldChanges, free_to_change
@@ -41,6 +41,7 @@ from preflight.run.rollout.members import (
     Members,
     State,
 )
+from preflight.run.rollout.open_halt import halts_of_silent, noted_halts, stopped_at
 from preflight.run.rollout.planning import going_on_without
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.versions import Versions
@@ -138,10 +139,11 @@ class Rollout:
         notes = {each.name: each.first_check.earlier for each in members if each.has_reported}
         if is_all_at_once(self._plan):
             notes.clear()
-        for name in still_broken(notes):
+        for name in stopped_at((), {n: noted_halts(n, each) for n, each in notes.items()}, notes):
             members[name].is_resumed = True
         if self._halted_changes:
-            blamed = await self._halted_changes([m.name for m in self._absent()], open_halts(notes))
+            absent = [member.name for member in self._absent()]
+            blamed = await self._halted_changes(absent, halts_of_silent(notes))
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
 
@@ -254,7 +256,8 @@ class Rollout:
         if not first_check.is_up_to_date:
             member.health = self._runs[target].health.get("before")
             self._set_aside(member, State.QUEUED)
-        return first_check.is_up_to_date and not member.is_resumed
+        may_go_first = member.is_resumed or first_check.earlier.broken_at
+        return first_check.is_up_to_date and not may_go_first
 
     async def begin(self, target: str, sources: Sources) -> bool:
         member = self._members[target]

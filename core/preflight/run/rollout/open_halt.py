@@ -1,24 +1,40 @@
-"""Tell from the events of a check at which targets an earlier rollout has stopped."""
+"""Work out at which machines an earlier rollout has stopped, and nobody has gone on since.
+
+This checkout's record names some. A machine's note names the machine itself if a rollout broke it,
+or another one whose bad change it has yet to get. A machine that answers speaks for itself, and a
+halt is closed once a later rollout has left any machine healthy.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+
+from msgspec.structs import replace
 
 from preflight.events import Event, NotedHalts, RunStarted, TargetFinished
 from preflight.notes.answers import EarlierRollouts
+from preflight.notes.storage import Halt
 
 
-def noted_halts(
-    target: str, earlier: EarlierRollouts, statuses: Mapping[str, str]
-) -> NotedHalts | None:
-    """Return what a check reports of a target's note, given the ``statuses`` of its tasks."""
-    if earlier == EarlierRollouts():
-        return None
-    broken_at = {
-        halt.target: halt.run.started_at
-        for halt in earlier.halts
-        if any(statuses.get(task) == "changed" for task in halt.suspects)
+def stopped_at(
+    recorded: Collection[str], notes: Mapping[str, NotedHalts], answered: Collection[str]
+) -> set[str]:
+    """Return the machines with an open halt, given the ``notes`` of those that have one."""
+    last_pass = max((note.passed_at for note in notes.values()), default="")
+    noted = {
+        name
+        for keeper, note in notes.items()
+        for name, broken_at in note.broken_at.items()
+        if broken_at >= last_pass and (name == keeper or name not in answered)
     }
+    settled = {name for name, note in notes.items() if note.has_later_apply}
+    return noted | (set(recorded) - settled)
+
+
+def noted_halts(target: str, earlier: EarlierRollouts, changes: Collection[str] = ()) -> NotedHalts:
+    """Return what a machine's note says about halts, given the tasks that would change it."""
+    halts = (halt for halt in earlier.halts if not halt.suspects.isdisjoint(changes))
+    broken_at = {halt.target: halt.run.started_at for halt in halts}
     if earlier.broken_at:
         broken_at[target] = earlier.broken_at
     return NotedHalts(
@@ -26,8 +42,21 @@ def noted_halts(
     )
 
 
+def halts_of_silent(notes: Mapping[str, EarlierRollouts]) -> list[Halt]:
+    """Return what the machines that have answered know about broken ones that have not.
+
+    A task is no longer a suspect once a later run has changed a machine with it, which then passed.
+    """
+    passes = [each for note in notes.values() for each in note.passed_tasks.items()]
+    halts = {halt for note in notes.values() for halt in note.halts if halt.target not in notes}
+    return [
+        replace(halt, suspects=halt.suspects - {t for t, at in passes if at > halt.run.started_at})
+        for halt in halts
+    ]
+
+
 class OpenHalt:
-    """Combines this checkout's record with the targets' notes, as the next rollout will."""
+    """Applies :func:`stopped_at` to the events of a run without waves."""
 
     def __init__(self) -> None:
         self._selected: list[str] = []
@@ -37,33 +66,19 @@ class OpenHalt:
         self._targets: list[str] | None = []  # None if it must be computed again
 
     def update(self, event: Event) -> None:
-        if isinstance(event, RunStarted | TargetFinished):
-            self._targets = None
         if isinstance(event, RunStarted):
-            self._selected, self._recorded = event.targets, event.halted_at
-        elif isinstance(event, TargetFinished):
-            if event.noted_halts is not None:
-                self._notes[event.target] = event.noted_halts
-            if event.status == "unreachable":
-                self._offline.add(event.target)
+            self._selected, self._recorded, self._targets = event.targets, event.halted_at, None
+        elif isinstance(event, TargetFinished) and event.noted_halts is not None:
+            self._notes[event.target], self._targets = event.noted_halts, None
+        elif isinstance(event, TargetFinished) and event.status == "unreachable":
+            self._offline.add(event.target)
+            self._targets = None
 
     @property
     def targets(self) -> list[str]:
         """The targets with which the next rollout would begin, then the unselected ones."""
         if self._targets is None:
-            self._targets = self._find_targets()
+            halted = stopped_at(self._recorded, self._notes, set(self._selected) - self._offline)
+            unselected = sorted(halted.difference(self._selected))
+            self._targets = [*(name for name in self._selected if name in halted), *unselected]
         return self._targets
-
-    def _find_targets(self) -> list[str]:
-        notes, answered = self._notes, set(self._selected) - self._offline
-        settled = {name for name, note in notes.items() if note.has_later_apply}
-        last_pass = max((note.passed_at for note in notes.values()), default="")
-        noted = {
-            name
-            for keeper, note in notes.items()
-            for name, broken_at in note.broken_at.items()
-            if broken_at >= last_pass and (name == keeper or name not in answered)
-        }
-        halted = noted | (set(self._recorded) - settled)
-        unselected = sorted(halted.difference(self._selected))
-        return [*(name for name in self._selected if name in halted), *unselected]

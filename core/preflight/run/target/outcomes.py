@@ -22,7 +22,7 @@ class Outcomes:
         self.due: set[str] = set()  # on_change tasks with a recorded trigger
         self.dry_run = dry_run
         self.statuses: dict[str, Status | Literal["unreachable"]] = {}
-        self._changed: set[str] = set()
+        self.changed: set[str] = set()
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
         self._stopped_by = ""  # says which task stopped the target
@@ -66,7 +66,7 @@ class Outcomes:
         if status != "skipped":
             self._begun.update(action.key for action in self._tasks[key].actions)
         if status == "changed":
-            self._changed.add(key)
+            self.changed.add(key)
         cause = f"{name} {'was cancelled' if status == 'cancelled' else 'failed'} before it"
         if status == "failed" or (status == "cancelled" and not self._tasks[key].tolerates_failure):
             refusal_reason = Reason.DEPENDENCY_FAILED
@@ -110,4 +110,4 @@ class Outcomes:
     def is_untriggered(self, spec: TaskSpec) -> bool:
         """Return whether this is an ``on_change`` task that nothing has triggered."""
         reacts = bool(spec.on_change) and spec.key not in self.due
-        return reacts and self._changed.isdisjoint(spec.on_change)
+        return reacts and self.changed.isdisjoint(spec.on_change)

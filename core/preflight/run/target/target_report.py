@@ -47,7 +47,9 @@ class TargetReport:
         self.outcomes = Outcomes(plan, dry_run=context.dry_run)
         self.health: dict[HealthPhase, HealthChecked] = {}
         self.health_digest = ""
-        self.change_tracker = ChangeTracker(context.change_settings, self.warn)
+        self.change_tracker = ChangeTracker(context.change_settings, self._tell_once)
+        self.objection: NamedWarning | None = None
+        """A warning that is set to ``error``, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
         self.has_unreviewed_change = False
         self.was_left_alone = False
@@ -95,8 +97,20 @@ class TargetReport:
                 newer_commit=self.change_tracker.newer_commit(account),
             )
         )
-        self.change_tracker.compare(account)
+        self.objection = None
+        if warning := self.change_tracker.compare(account):
+            if self._context.warning_gate.policy.is_error(warning.name):
+                self.objection = warning
+            else:
+                self._warn_once(warning)
         self.emit_notices(target)
+
+    def objected(self) -> str:
+        """Report the objection, because the target needs a change."""
+        assert self.objection is not None
+        self.warn(self.objection)
+        error = self._context.warning_gate.target_error(self._name)
+        return self.failed(error) if error else self.completed()
 
     def completed(self) -> str:
         """Report the end of the tasks. A target with health checks is ok only if they passed."""
@@ -144,12 +158,19 @@ class TargetReport:
         """Emit the target's connection notices: warnings once for it, the others once per run."""
         for notice in target.notices:
             if isinstance(notice, NamedWarning):
-                if notice not in self._shown_warnings:
-                    self._shown_warnings.add(notice)
-                    self.warn(notice)
-            elif notice not in self._context.shown_notices:
-                self._context.shown_notices.add(notice)
-                self._context.emit(Diagnostic(target=self._name, level="info", summary=notice))
+                self._warn_once(notice)
+            else:
+                self._tell_once(notice)
+
+    def _warn_once(self, warning: NamedWarning) -> None:
+        if warning not in self._shown_warnings:  # a rollout logs in twice
+            self._shown_warnings.add(warning)
+            self.warn(warning)
+
+    def _tell_once(self, text: str) -> None:
+        if text not in self._context.shown_notices:
+            self._context.shown_notices.add(text)
+            self._context.emit(Diagnostic(target=self._name, level="info", summary=text))
 
     def not_started(self, request: CancelRequest | None) -> str:
         """Report a target that was cancelled before it started, or else left out by a halt."""

@@ -4,7 +4,8 @@
                           (a review)  (an apply)
 
 A rollout visits the target twice, and holds no connection in between. The first visit has a silent
-check in place of the tasks, and is the only one if the target is up to date.
+check in place of the tasks, and is the only one if the target is up to date. So has the apply of a
+target that must not be changed, because a warning about it is set to ``error``.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from preflight.events import Counts, HealthChecked, HealthPhase
 from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
 from preflight.launchers.last_change import announce_change
+from preflight.notes.answers import EarlierRollouts
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
@@ -34,6 +36,7 @@ from preflight.run.review.health_review import health_difference, health_digest
 from preflight.run.review.target_review import TargetReview
 from preflight.run.rollout.gate import Gate, Stage
 from preflight.run.rollout.open_halt import noted_halts
+from preflight.run.rollout.planning import without_waves
 from preflight.run.rollout.turn import Turn
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
@@ -46,9 +49,11 @@ from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
+from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.target_report import TargetReport
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
+from preflight.warnings import Warn
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""
@@ -107,13 +112,13 @@ class TargetRun:
         run, report = self._context, self._report
         async with AsyncExitStack() as connection:
             try:
-                target = run.make_target(self._plan.host)
+                target = self._note.attach(run.make_target(self._plan.host))
                 connection.push_async_callback(target.__aexit__, None, None, None)
                 connection.callback(report.emit_notices, target)
                 async with run.control.scope(self._name):
                     deadline = report.start + run.wait_for_targets_s
                     await connect_when_online(target, slot, deadline, run.emit, self._admit)
-                    await self._note.open(target)
+                    self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:
                 return partial(report.cancelled_early, stop.request)
@@ -136,7 +141,7 @@ class TargetRun:
         if context.review is not None:
             review.finished = finished_changes(plan, context)
             if differences := await Rehearsal(plan, context, review).differences():
-                return partial(report.refused, differences)
+                return report.objected if report.objection else partial(report.refused, differences)
 
         try:
             rendered = {} if context.dry_run else await render_ahead(plan, context)
@@ -146,18 +151,23 @@ class TargetRun:
 
         if turn and is_first:
             noting = replace(context, on_checked=turn.note_check)
-            return await self._check_first(
-                FirstCheck(plan, noting, rendered, barriers), context, turn
-            )
+            first = FirstCheck(plan, noting, rendered, barriers)
+            return await self._check_first(first, context, turn)
+        if report.objection and not context.dry_run:
+            return await self._check_first(FirstCheck(plan, context, rendered, barriers), context)
+        if not (turn or context.dry_run) and await self._stops_for_halt(context):
+            return report.objected
         if turn and not await self._unless_cancelled(partial(turn.begin, context)):
             return None
 
         asking = replace(context, on_checked=turn.ask) if turn else context
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
+        earlier = self._note.earlier_rollouts
         await self._run_pass(tasks)
-        if context.dry_run:
-            earlier = self._note.earlier_rollouts
-            report.noted_halts = noted_halts(self._name, earlier, tasks.outcomes.statuses)
+        if earlier != EarlierRollouts() and not turn:
+            report.noted_halts = noted_halts(self._name, earlier, tasks.outcomes.changed)
+        if report.objection and (self.counts.changed or self.counts.failed):
+            return report.objected
         await self._settle_notes(context)
         if tasks.may_have_changed:
             await self._unless_cancelled(partial(self._announce_change, context.target))
@@ -181,6 +191,20 @@ class TargetRun:
             return partial(self._report.finished, "refused", reason=reason, message=message)
         return None
 
+    async def _stops_for_halt(self, context: TargetContext) -> bool:
+        """If a halt is an error, an apply without waves must ask each note before any change."""
+        earlier, is_error = self._note.earlier_rollouts, context.warning_gate.policy.is_error
+        is_noted = (
+            context.notes and context.notes.has_fleet and (earlier.broken_at or earlier.halts)
+        )
+        if not (is_noted and is_error(Warn.ROLLOUT_STOPPED)):
+            return False
+        check = SilentPass(self._plan, context)
+        await check.run()
+        if names := noted_halts(self._name, earlier, check.outcomes.changed).broken_at:
+            self._report.objection = without_waves(names)
+        return bool(names)
+
     async def _run_pass(self, tasks: TaskPass) -> None:
         self._report.outcomes = tasks.outcomes  # they also count after an internal error
         await tasks.run()
@@ -200,16 +224,18 @@ class TargetRun:
             await self._unless_cancelled(partial(self._note.settle, left, statuses))
 
     async def _check_first(
-        self, first: FirstCheck, context: TargetContext, turn: Turn
+        self, first: FirstCheck, context: TargetContext, turn: Turn | None = None
     ) -> Ending | None:
-        """Finish a target that is up to date, and queue any other for its wave."""
+        """Finish a target that is up to date. Queue any other for its wave, or else stop it."""
         await first.run()
-        if first.is_up_to_date and await turn.may_finish():
+        if first.is_up_to_date and (turn is None or await turn.may_finish()):
             first.publish()
             self._report.outcomes = first.outcomes
             await self._settle_notes(context)
             await self._evaluate_health(context, "after")
             return self._report.completed
+        if turn is None or (self._report.objection and not first.is_up_to_date):
+            return self._report.objected
         health = await self._evaluate_health(context, "before")
         await turn.queue(first.context, first.outcomes.statuses, health)
         return None
@@ -233,11 +259,11 @@ class TargetRun:
             return None
         retries = max(check.retries for check in self._plan.health) if retries_connection else 0
         try:
-            target = self._context.make_target(self._plan.host)
+            target = self._note.attach(self._context.make_target(self._plan.host))
             try:
                 async with self._context.control.scope(self._name):
                     await _connect(target, retries)
-                    await self._note.open(target)
+                    self._note.open(target)
                     scope = await self._build_scope(target)
                 async with self._target_context(target, scope) as context:
                     return await self._evaluate_health(context, "soak")

@@ -56,6 +56,7 @@ class LocalTarget:
 
     def __init__(self, name: str, sudo_password: str = "") -> None:
         self.name = name
+        self.note_file = ""
         self._sudo_password = sudo_password
         self.notices: list[Notice] = []
         self._probe = Probe()
@@ -81,7 +82,9 @@ class LocalTarget:
     async def __aenter__(self) -> LocalTarget:
         self._pools = {}
         try:
-            self._probe = parse_probe((await self.exec(probe_for(self.name), short=True)).text)
+            self._probe = parse_probe(
+                (await self.exec(probe_for(self.name, self.note_file), short=True)).text
+            )
         except BaseException:
             await self.__aexit__(None, None, None)
             raise

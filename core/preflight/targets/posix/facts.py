@@ -53,6 +53,8 @@ case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME-}/.local/state ;
 for f in "$d/preflight-tui/notes/${note_prefix-}"*.json; do
   [ -f "$f" ] && read -r value <"$f" && add change_note "$value"
 done
+f=$d/preflight-tui/notes/${note_file-} value=
+[ ! -f "$f" ] || { read -r value <"$f"; add note "$value"; }
 # This comes last, because a syntax error in the file ends the shell.
 trap 'printf %s "$report"; exit 0' EXIT
 for f in /etc/os-release /usr/lib/os-release; do
@@ -145,14 +147,14 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
         return [Warn.CHANGES_NOT_KEPT.saying(message)] if self.overlay_root else []
 
 
-def probe_for(name: str) -> str:
-    """Return the probe for the target called ``name``, which also sends its change notes."""
-    return f"note_prefix={file_prefix(name)}\n{PROBE}"
+def probe_for(name: str, note_file: str) -> str:
+    """Return the probe for the target called ``name``, which also sends its notes."""
+    return f"note_prefix={file_prefix(name)} note_file={note_file}\n{PROBE}"
 
 
 def parse_probe(text: str) -> Probe:
     """Parse the probe's output. Unknown keys are ignored, and missing ones stay empty."""
-    pairs = [line.split("=", 1) for line in text.splitlines() if "=" in line]
+    pairs = [line.split("=", 1) for line in text.split("\n") if "=" in line]
     values = dict(pairs)
     uid, boot_id = values.get("uid", ""), values.get("boot_id", "")
     # The start time of pid 1 identifies a pid namespace.
@@ -176,6 +178,7 @@ def parse_probe(text: str) -> Probe:
             mac=values.get("mac", ""),
             has_launcher="launcher" in values,
             change_notes=tuple(value for key, value in pairs if key == "change_note"),
+            note=values.get("note", ""),
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
         has_gzip="gzip" in values,

@@ -65,6 +65,7 @@ async def open_session(
     *,
     heartbeat_s: float,
     sudo_source: PasswordSource | None = None,
+    note_file: str = "",
 ) -> MachineSession:
     """Connect to ``host``, and return the session that suits the machine.
 
@@ -77,13 +78,14 @@ async def open_session(
     if "for_Windows" not in connection.server_version:
         try:
             posix = PosixSession(connections, notice, heartbeat_s, host.sudo_password, sudo_source)
-            return await posix.open(host.name)
+            return await posix.open(host.name, note_file)
         except TargetError:
             if not await _is_windows(connections):
                 raise
     from preflight.targets.ssh.windows import WindowsSession  # slow import
 
     session = WindowsSession(host.name, connections)
+    session.note_file = note_file
     await session.__aenter__()
     return session
 
@@ -125,10 +127,10 @@ class PosixSession:
         """The account that logged in."""
         return self._probe.account
 
-    async def open(self, name: str) -> PosixSession:
+    async def open(self, name: str, note_file: str) -> PosixSession:
         """Start the first shell and probe the machine."""
         shell = (await self._pool(None)).first
-        self._probe = parse_probe(await shell.open(probe_for(name)))
+        self._probe = parse_probe(await shell.open(probe_for(name, note_file)))
         if shell.notice:
             self._notice(shell.notice)
         for warning in self._probe.warnings(name):

@@ -60,6 +60,7 @@ class SshTarget:
 
     def __init__(self, host: Host, *, heartbeat_s: float = HEARTBEAT_S) -> None:
         self.name = host.name
+        self.note_file = ""
         self.notices: list[Notice] = []
         self._host = host
         self._heartbeat_s = heartbeat_s
@@ -102,6 +103,7 @@ class SshTarget:
                 self.notices.append,
                 heartbeat_s=self._heartbeat_s,
                 sudo_source=self._sudo_source,
+                note_file=self.note_file,
             )
         except BaseException as exc:
             if isinstance(exc, TargetUnreachable):

@@ -90,8 +90,9 @@ class Operation:
 class Session:
     """One running agent. ``lost`` holds the reason once its link is closed."""
 
-    def __init__(self, note_prefix: str = "") -> None:
-        self._note_prefix = note_prefix  # of the change notes that the agent sends in its hello
+    def __init__(self, note_prefix: str = "", note_file: str = "") -> None:
+        # The agent's hello brings the notes whose names begin like this.
+        self._notes = {"notes": note_prefix, "note": note_file.removesuffix(".json")}
         self.hello: dict[str, object] = {}
         self.notices: list[str] = []
         self.lost: PreflightError | None = None
@@ -127,9 +128,7 @@ class Session:
             async with asyncio.timeout(START_S):
                 await self._write(
                     self._encoder.line(0, "agent", scripts.agent_source())
-                    + self._encoder.line(
-                        0, "hello", encode({"token": self._token, "notes": self._note_prefix})
-                    )
+                    + self._encoder.line(0, "hello", encode({"token": self._token, **self._notes}))
                 )
                 self.hello = (await handshake.ended).data
             _log.debug("agent started: %s", self.hello)

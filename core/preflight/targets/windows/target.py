@@ -50,6 +50,7 @@ class WindowsTarget:
 
     def __init__(self, name: str, open_link: OpenLink, notices: Iterable[Notice] = ()) -> None:
         self.name = name
+        self.note_file = ""
         self.info = TargetInfo()
         self.account = Account()
         self._open_link = open_link
@@ -75,6 +76,7 @@ class WindowsTarget:
             mac=str(hello.get("mac", "")),
             has_launcher=hello.get("has_launcher") is True,
             change_notes=tuple(str(hello.get("change_notes", "")).splitlines()),
+            note=str(hello.get("note", "")).strip(),
         )
         if hello.get("has_write_filter"):
             self._notices += await write_filter_warnings(self, self.name)
@@ -250,7 +252,10 @@ class WindowsTarget:
             validate_become(become)
         async with self._opening:
             if not self._is_open(None):
-                lost, session = self._sessions.get(None), Session(file_prefix(self.name))
+                lost, session = (
+                    self._sessions.get(None),
+                    Session(file_prefix(self.name), self.note_file),
+                )
                 await session.open(self._open_link)
                 self._sessions[None] = session
                 if lost is not None:  # the target is reachable again, so the old agent can be ended

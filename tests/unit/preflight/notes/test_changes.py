@@ -51,9 +51,7 @@ def applied(folder, project=""):
 
 
 def is_warned(folder, account, project=""):
-    warnings = []
-    ChangeTracker(settings(folder, project), warnings.append).compare(account)
-    return bool(warnings)
+    return ChangeTracker(settings(folder, project)).compare(account) is not None
 
 
 @pytest.fixture
@@ -173,9 +171,7 @@ def test_a_fetched_commit_of_the_upstream_counts_however_old(office, laptop):
 def test_the_warning_names_the_branch_and_who_may_have_to_push(office, laptop, flag, branch):
     git(office, "checkout", flag)
     commit(office, 3)
-    warnings = []
-    ChangeTracker(settings(laptop), warnings.append).compare(applied(office))
-    assert str(warnings[0]).startswith(
+    assert str(ChangeTracker(settings(laptop)).compare(applied(office))).startswith(
         f"ana has applied site.yml from commit {settings(office).note.commit[:7]}{branch}, which "
         "this checkout lacks: pull or merge it first (ana may have to push it), or go back"
     )
@@ -188,13 +184,10 @@ def edited(folder, day):
 
 
 def warnings_of(folder, account, own_runs=(), project="", **note):
-    warnings = []
     own = replace(settings(folder, project), own_runs=frozenset(own_runs))
     own = replace(own, note=replace(own.note, **{"user": "ben", **note}))
-    tracker = ChangeTracker(own, warnings.append)
-    tracker.compare(account)
-    tracker.compare(account)  # as in a rollout
-    return [f"{each.name}: {each}" for each in warnings]
+    warning = ChangeTracker(own).compare(account)
+    return [f"{warning.name}: {warning}"] if warning else []
 
 
 def test_a_colleagues_edits_count_until_a_later_commit_is_pulled(office, laptop):

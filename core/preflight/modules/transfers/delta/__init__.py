@@ -18,7 +18,8 @@ line, since only the first upload shows the speed.
 The ranges of all files are divided into *patches* of bounded size (``patches.py``). A patch's new
 bytes form its *payload*, which is compressed and uploaded like any staged file. The target then
 copies ranges from the payload and the old files (``patcher.py``). It writes each file from front to
-back, so the length of a staged file still says where to resume.
+back, so the length of a staged file still says where to resume. Whole files that compress travel
+as patches too, if they have 4 MiB together. Their uploads show the speed of the line.
 
 Nothing here is trusted. ``staging.py`` uploads what ``sender.py`` has left out, verifies all
 checksums, and sends a wrong file again, whole. A stale list or an edited old file only costs time.

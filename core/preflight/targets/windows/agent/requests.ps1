@@ -34,7 +34,7 @@ function Get-MainMacAddress {
     $fallback
 }
 
-function Read-ChangeNotes([string]$Prefix) {
+function Read-Notes([string]$Prefix) {
     $lines = ''
     try {
         $folder = "$env:LOCALAPPDATA/preflight-tui/notes"
@@ -63,7 +63,8 @@ function Send-Hello([object]$Request) {
         elevated = Test-Elevated
         has_write_filter = [IO.File]::Exists("$env:SystemRoot/System32/uwfmgr.exe") -or [IO.File]::Exists("$env:SystemRoot/Sysnative/uwfmgr.exe")
         has_launcher = [IO.File]::Exists("$env:ProgramFiles/Preflight Apps/changed")
-        change_notes = [string](Read-ChangeNotes $Request.notes)
+        change_notes = [string](Read-Notes $Request.notes)
+        note = [string](Read-Notes $Request.note)
         profile = "$env:USERPROFILE"
         hostname = [Environment]::MachineName
         mac = [string](Get-MainMacAddress)

@@ -29,7 +29,7 @@ from preflight.events import (
 )
 from preflight.events.bus import Bus
 from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
-from preflight.interfaces.target import ExecResult
+from preflight.interfaces.target import Account, ExecResult
 from preflight.notes.keeper import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import VERSION, Review
@@ -75,6 +75,10 @@ class Connection(RootTarget):
     info = TargetInfo(family="linux", runtime_kind="posix-shell")
     is_online = True
 
+    @property
+    def account(self):
+        return Account(uid=0, sudo=True, note=self.machine.note.decode())
+
     async def __aenter__(self):
         if not self.is_online:
             raise TargetOfflineError("no answer")
@@ -105,7 +109,7 @@ class Job:
             run_id=venue.now,
             started_at=venue.now,
             known_runs=frozenset(venue.known),
-            may_read=True,
+            has_waves=True,
             may_write=True,
         )
         self.has_suspect = any(self.only_dark_have(piece) for piece in USERS)
