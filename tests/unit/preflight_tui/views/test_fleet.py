@@ -101,7 +101,7 @@ def test_the_totals_count_each_target_once_for_each_answer():
     totals = fleet.totals([replace(FINE, **fields) for fields, _, _ in CASES])
     assert [", ".join(text_of(each.parts) for each in counts) for counts in totals.values()] == [
         "2 unhealthy, 3 offline, 1 unknown, 1 not seen, 8 online",
-        "2 failed, 1 running, 1 pending, 1 unchecked, 1 loading, 9 up to date",
+        "2 failed, 1 running, 1 to apply, 1 to check, 1 loading, 9 up to date",
     ]
 
 
