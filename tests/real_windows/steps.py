@@ -8,6 +8,7 @@ cannot do it, it raises ``CannotRun``. A new step also goes into one of the list
 import filecmp
 import json
 import os
+import re
 import shutil
 import sys
 import time
@@ -72,6 +73,10 @@ def apply_kiosk(trial):
 def apply_kiosk_again(trial):
     record = trial.apply("kiosk-again", "windows.yml", "--skip-tags", "restart", "--soak", "0")
     trial.expect_no_change(record)
+    # A call that fails in a batch is repeated on its own, so only the log shows a broken batch.
+    log = trial.preflight("batch", "check", "windows.yml", "--skip-tags", "restart", "--debug")
+    failures = set(re.findall(r"batch of \d+ calls, (\d+) failed", log))
+    trial.expect(failures == {"0"}, f"no batch has run, or calls have failed in one: {failures}")
 
 
 def apply_actions(trial):

@@ -39,11 +39,23 @@ class BuiltinModules:
 async def run_tasks(
     target: Target, folder: Path, *tasks: dict[str, object], dry_run: bool = False, sink=None
 ) -> list[TaskFinished]:
-    """Run tasks, each a module's name with its params, on a target that is not yet entered."""
+    """Run tasks, each a module's name with its params, on a target that is not yet entered.
+
+    A task with ``cancelled`` is cancelled while the one before it reports its end.
+    """
     bus = Bus("run")
+    control = RunControl(bus)
     seen = Recorder(bus)
     if sink is not None:
         bus.add_sink(sink)
+
+    def cancel_next(event) -> None:
+        if isinstance(event, TaskFinished):
+            number = int(event.task) + 1
+            if number < len(tasks) and tasks[number].get("cancelled"):
+                control.cancel(f"{event.target}/{number}", "operator")
+
+    bus.add_sink(cancel_next)
 
     @asynccontextmanager
     async def open_modules(_target: str, _names: Scope) -> AsyncGenerator[BuiltinModules]:
@@ -52,7 +64,7 @@ async def run_tasks(
     context = RunContext(
         make_target=lambda _: target,
         open_modules=open_modules,
-        control=RunControl(bus),
+        control=control,
         emit=bus.emit,
         emit_lines=bus.emit_lines,
         hide=bus.hide,
@@ -67,6 +79,7 @@ async def run_tasks(
             module=str(module),
             params=params,
             barrier="barrier" in task,
+            ignore_errors="ignore_errors" in task,
             for_each=task.get("for_each"),
             timeout=task.get("timeout"),
             on_change=cast("list[str]", task.get("on_change", [])),

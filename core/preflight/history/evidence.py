@@ -65,10 +65,11 @@ class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     def finished(self, event: TargetFinished) -> Attempt | None:
         """Return the attempt that counts once this one has ended."""
-        if self.mode == "check" and event.status in NOT_REACHED:
+        if self.mode == "check" and event.status == "unreachable":
             return self.previous
-        if self.has_tags and self.previous and self.previous.is_missed_apply:
-            return self.previous  # for the tasks that the tags have left out
+        leaves_tasks_out = self.has_tags or (self.mode == "check" and event.status == "not_started")
+        if leaves_tasks_out and self.previous and self.previous.is_missed_apply:
+            return self.previous
         return replace(self, status=event.status, reason=event.reason, previous=None)
 
     @property

@@ -25,11 +25,14 @@ from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     NO_SHELL,
+    Answer,
     Become,
+    Call,
     ChainingTarget,
     ExecResult,
     FolderTarget,
     KillReport,
+    Query,
     Script,
     ScriptTarget,
     Sink,
@@ -44,7 +47,7 @@ from preflight.warnings import NamedWarning
 Args = Mapping[str, object]
 Emit = Callable[[Event], None]
 Output = Callable[[Stream, str], None]
-BatchExec = Callable[[str], Awaitable[ExecResult | None]]
+JoinBatch = Callable[[Query], Awaitable[Answer | None]]
 
 
 class FileContent(NamedTuple):
@@ -215,7 +218,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
     on_warning: Callable[[NamedWarning], None] | None = None  # if set, replaces their reporting
-    batch_exec: BatchExec | None = None  # set while checks share a round trip
+    join_batch: JoinBatch | None = None  # set while checks share a round trip
     batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
 
     def __repr__(self) -> str:
@@ -298,10 +301,10 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
         See :meth:`preflight.interfaces.target.Target.exec` for ``short``.
         """
-        if self.batch_exec is not None and short and not (stdin or env or stream):
-            result = await self.batch_exec(script)
-            if result is not None:
-                return result
+        if self.join_batch is not None and short and not (stdin or env or stream):
+            answer = await self.join_batch(script)
+            if isinstance(answer, ExecResult):
+                return answer
 
         def on_kill(report: KillReport) -> None:
             self.report_kill(report)
@@ -335,6 +338,10 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         if not isinstance(self.target, ScriptTarget):
             message = f"{self.target.name} is not a Windows target, so it cannot run this module"
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
+        if self.join_batch is not None and not stream:
+            answer = await self.join_batch(Call(script, params))
+            if isinstance(answer, dict):
+                return answer
         with bind_kill_event(self.scope.kill):
             return await self.target.call(
                 script,
@@ -379,14 +386,14 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             await self.target.put_file(path, data, mode=mode, become=self.become)
 
     async def put_file_then(
-        self, path: str, data: Source, script: str, *, mode: int | None
-    ) -> ExecResult | None:
-        """Write a file, and return the result of ``script`` if it could run in that round trip."""
-        if not (script and hasattr(self.target, "put_file_then")):  # isinstance is slow
+        self, path: str, data: Source, query: Query, *, mode: int | None
+    ) -> Answer | None:
+        """Write a file, and return the answer to ``query`` if it could run in that round trip."""
+        if not (query and hasattr(self.target, "put_file_then")):  # isinstance is slow
             return await self.put_file(path, data, mode=mode)
         with self.transfer(path):
             target = cast("ChainingTarget", self.target)
-            return await target.put_file_then(path, data, script, mode=mode, become=self.become)
+            return await target.put_file_then(path, data, query, mode=mode, become=self.become)
 
     async def put_folder(self, path: str, source: str, names: Sequence[str]) -> None:
         """Write a new folder on the target; see :class:`FolderTarget`."""
@@ -428,8 +435,8 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     """The conditions under which a module can run on a target.
 
     ``root`` requires administrative privileges. ``remote`` forbids running on the controller.
-    ``batchable`` means that the POSIX check is one short script whose result stays valid until the
-    target is changed, so the runner may prefetch it; a function decides that by a task's params.
+    ``batchable`` means that the check is one short script whose result stays valid until the target
+    is changed, so the runner may prefetch it; a function decides by a task's params and folder.
     ``needs_elevation`` takes the module's name and a task's params, and returns whether a local
     Windows run must be elevated.
     """
@@ -437,7 +444,7 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     runtimes: frozenset[str] = frozenset({"posix-shell"})
     root: bool = False
     remote: bool = False
-    batchable: bool | Callable[[Args], bool] = False
+    batchable: bool | Callable[[Args, Path], bool] = False
     needs_elevation: Callable[[str, Args], bool] | None = None
     elevates: Callable[[], bool] = lambda: False  # whether a plugin supports become
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from types import TracebackType
-from typing import Protocol, TypeAlias, runtime_checkable
+from typing import NamedTuple, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
@@ -267,11 +267,12 @@ class ChainingTarget(Protocol):
     """A remote target on which a write and its verification can share a round trip."""
 
     async def put_file_then(
-        self, path: str, data: Source, script: str, *, mode: int | None, become: Become | None
-    ) -> ExecResult | None:
-        """Write a file as :meth:`Machine.put_file` does, then try a short read-only POSIX script.
+        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+    ) -> Answer | None:
+        """Write a file as :meth:`Machine.put_file` does, then try ``query``.
 
-        Returns ``None`` if the script failed or was not run; the caller then runs it separately.
+        Returns ``None`` if that failed or was not run; the caller then runs it separately. On
+        Windows it runs too early if another program delays the write by holding the file open.
         """
         ...
 
@@ -280,11 +281,26 @@ class Script(msgspec.Struct, frozen=True, kw_only=True):
     """A PowerShell script that ships with the package.
 
     It starts with ``param([psobject]$Params)``, writes user-visible output to the pipeline, and
-    returns its result by calling ``Send-PreflightResult @{ … }`` once.
+    returns its result by calling ``Send-PreflightResult @{ … }`` once. It finds the text of the
+    scripts that it ``uses`` in ``$PreflightScripts``, by name.
     """
 
     name: str
     text: str
+    uses: tuple[Script, ...] = ()
+
+
+class Call(NamedTuple):
+    """A script with its params."""
+
+    script: Script
+    params: Mapping[str, object]
+
+
+Query = str | Call
+"""A short request that only reads: a POSIX script, or a call on Windows."""
+Answer = ExecResult | dict[str, object]
+"""The result of a POSIX script, or of a call."""
 
 
 @runtime_checkable

@@ -588,7 +588,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
                 verify = digest_script(path)
                 result, sent = await put_content(path, content, None, ctx, then=verify, old=state)
                 message = with_sent(message, sent)
-                if result is None or not result.text.startswith(content.sha256):
+                if not (isinstance(result, ExecResult) and result.text.startswith(content.sha256)):
                     return Applied(message=message)
                 after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
                 return Applied(state=after, message=message)
@@ -600,7 +600,8 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
                 result, sent = await put_content(path, content, mode, ctx, then=verify, old=state)
                 if finish and result is None:
                     result = await ctx.exec(verify, short=True)
-                return _applied(file, result and self.parse(file, result), with_sent(message, sent))
+                after = self.parse(file, result) if isinstance(result, ExecResult) else None
+                return _applied(file, after, with_sent(message, sent))
             _, sent = await put_content(path, content, mode, ctx, old=state)
             message = with_sent(message, sent)
         script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"

@@ -99,6 +99,7 @@ from preflight.interfaces.module import (
     TaskContext,
 )
 from preflight.interfaces.resources import Resource
+from preflight.interfaces.target import ExecResult
 from preflight.modules.paths.inspection import (
     ANY,
     MAX_SHOWN_BYTES,
@@ -381,7 +382,10 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         if hand_over and result is None:
             result = await ctx.exec(verify, short=True)
         message = f"{'created' if file.content is None else 'changed'} {path}"
-        if result is None or (after := parse_path(path, result)).content is None:
+        if (
+            not isinstance(result, ExecResult)
+            or (after := parse_path(path, result)).content is None
+        ):
             return Applied(message=message)
         return Applied(state=await text_file(path, after, params, ctx), message=message)
 

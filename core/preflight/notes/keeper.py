@@ -28,7 +28,16 @@ from msgspec.structs import replace
 from preflight.events import Basis, HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
 from preflight.notes.answers import EarlierRollouts, NotedHandler
-from preflight.notes.storage import Due, Halt, Note, Run, decode_note, read_file, write_file
+from preflight.notes.storage import (
+    Due,
+    Halt,
+    Note,
+    Run,
+    decode_note,
+    read_file,
+    write_file,
+    write_unless_changed,
+)
 from preflight.warnings import NamedWarning, Warn
 
 T = TypeVar("T")
@@ -59,7 +68,7 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NoteKeeper:
-    """Reads the note again before each write and in the soak, as other runs may write it too."""
+    """Other runs may write the note too, so a write takes over what they have noted meanwhile."""
 
     def __init__(
         self,
@@ -71,7 +80,7 @@ class NoteKeeper:
         self._run = Run(self._settings.run_id, self._settings.started_at)
         self._target: Target | None = None
         self._found = self._note = Note()  # before this run's first change, and now
-        self._stored: Note = Note()  # as last read
+        self._stored: Note = Note()  # as last read or written
         self._has_changed = False
         self._changed_by = ""  # another run, since this one's first change
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
@@ -286,11 +295,18 @@ class NoteKeeper:
 
     async def _update(self, edit: Callable[[Note], Note]) -> None:
         async with self._writing:
-            if self.may_write and self._target and edit(self._note) != self._note:
-                self._note = edit(await self._read())
-                await write_file(
-                    self._target, self._target.note_file, msgspec.json.encode(self._note)
-                )
+            if not (self.may_write and self._target) or (note := edit(self._note)) == self._note:
+                return
+            name, encode = self._target.note_file, msgspec.json.encode
+            newer = await write_unless_changed(
+                self._target, name, encode(note), encode(self._stored)
+            )
+            if newer:
+                note = edit(self._take_over(newer))
+                await write_file(self._target, name, encode(note))
+            elif newer is not None:
+                self._stored = note
+            self._note = note
 
 
 def _latest(entries: Iterable[T]) -> tuple[T, ...]:

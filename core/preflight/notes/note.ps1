@@ -1,4 +1,5 @@
-# Send the account's note of this name, or replace it if there is a text.
+# Send the account's note of this name, or replace it if there is a text. A note that differs from
+# the known one is sent, and not replaced.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 
@@ -6,13 +7,17 @@ $base = $env:LOCALAPPDATA
 if (-not $base) { throw 'the account has no profile' }
 $folder = [IO.Path]::Combine($base, 'preflight-tui', 'notes')
 $path = [IO.Path]::Combine($folder, $Params.name)
-if ($Params.text) {
+$found = ''
+if (($Params.known -or -not $Params.text) -and [IO.File]::Exists($path)) {
+    $found = [IO.File]::ReadAllText($path)
+}
+if ($found -and -not $found.Equals($Params.known)) {
+    Send-PreflightResult @{ text = $found }
+}
+elseif ($Params.text) {
     $null = [IO.Directory]::CreateDirectory($folder)
     $staged = "$path.$PID"
     [IO.File]::WriteAllText($staged, $Params.text)
     if ([IO.File]::Exists($path)) { [IO.File]::Replace($staged, $path, [NullString]::Value) }
     else { [IO.File]::Move($staged, $path) }
-}
-elseif ([IO.File]::Exists($path)) {
-    Send-PreflightResult @{ text = [IO.File]::ReadAllText($path) }
 }

@@ -21,6 +21,12 @@ case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME:?}/.local/state 
 d=$d/preflight-tui/notes
 """
 _READ = 'cat "$f"'
+_KEEP_IF_CHANGED = """\
+known=$KNOWN; unset KNOWN
+if [ -f "$f" ] && found=$(cat "$f") && [ -n "$found" ] && [ "$found" != "$known" ]; then
+    cat "$f"; exit
+fi
+"""
 # Under sudo, HOME may be another account's, which must not get folders that it cannot open.
 # Only a built-in printf gets the text, because other accounts can read a program's arguments.
 _WRITE = """\
@@ -95,21 +101,33 @@ async def write_file(target: Target, name: str, content: bytes) -> bool:
     return await _exchange(target, name, content) is not None
 
 
-async def _exchange(target: Target, name: str, content: bytes) -> str | None:
+async def write_unless_changed(
+    target: Target, name: str, content: bytes, known: bytes
+) -> str | None:
+    """Replace a file unless it has another text than the ``known`` one. If so, return that text.
+
+    The result is empty if the file was written, and ``None`` if that failed.
+    """
+    return await _exchange(target, name, content, known)
+
+
+async def _exchange(target: Target, name: str, content: bytes, known: bytes = b"") -> str | None:
     """Write the file, or without ``content`` read it. Return ``None`` if that fails."""
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
             if target.info.runtime_kind == "posix-shell":
-                script = f"{_FOLDER}f=$d/{name}\n{_WRITE if content else _READ}"
-                env = {"NOTE": content.decode()}
+                script = f"{_FOLDER}f=$d/{name}\n{_KEEP_IF_CHANGED if known else ''}"
+                script += _WRITE if content else _READ
+                env = {"NOTE": content.decode(), "KNOWN": known.decode()}
                 result = await target.exec(script, env=env, short=True, keep_bytes=_MAX_BYTES)
                 return result.text if result.exit_code == 0 else None
             if target.info.runtime_kind == "windows-powershell":
                 from importlib.resources import files  # slow to import
 
                 text = (files("preflight.notes") / "note.ps1").read_text(encoding="ascii")
+                params = {"name": name, "text": content.decode(), "known": known.decode()}
                 reply = await cast("ScriptTarget", target).call(
-                    Script(name="note", text=text), {"name": name, "text": content.decode()}
+                    Script(name="note", text=text), params
                 )
                 return str(reply.get("text", ""))
     return None  # also for a device, which has no files

@@ -72,7 +72,7 @@ def test_an_edit_voids_only_the_evidence_that_it_affects(site, file, old, new, e
 def test_exit_codes_for_unchecked_pending_and_in_order(site):
     site.playbook(CONFIG, vars=VARIABLES, targets=["here"])
     output = site.run("status", "--exit-code", code=1)
-    assert "1 unchecked" in output
+    assert "1 to check" in output
     assert "site.yml has tasks that never ran here" in output
     site.run("check", "site.yml")
     site.run("status", "--exit-code", code=4)

@@ -86,6 +86,7 @@ def clone(tmp_path):
 
 def test_change_note_stops_an_older_checkout_until_it_pulls(tmp_path):
     clone = Checkout(tmp_path / "clone")
+    write_tree(clone.folder / "films", {"c.mp4": b"sea"})
     assert "bo has applied site.yml from commit 6d0503e" in clone.sync("films", code=1)
     clone.pull()
     assert "newer_commit" not in clone.sync("films")

@@ -127,13 +127,17 @@ def assert_starts_the_browser(machine, tmp_path):
     assert log.read_text().splitlines() == ["--kiosk", URL]
 
 
-@pytest.mark.timeout(600)
-def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
-    machine = server.machine
+def prepare_new_pc(machine):
     machine["accounts"] = {}
     machine["services"] = {"WerSvc": {"status": "Stopped", "startup": "Manual"}}
     machine.add_default_profile()
     machine.write(r"C:\Program Files (x86)\Microsoft\Edge\Application\msedge.exe")
+
+
+@pytest.mark.timeout(600)
+def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
+    machine = server.machine
+    prepare_new_pc(machine)
     install_preflight_app(machine)
     write_project(tmp_path, server)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import threading
 import uuid
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from tests.support.wsman.commands import Command
@@ -53,6 +54,7 @@ class Shells:
     def __init__(self, quotas: Quotas, env: dict[str, str]) -> None:
         self.open: dict[str, Shell] = {}
         self.operations = 0
+        self.on_input: Callable[[bytes], None] = lambda _data: None
         self._quotas = quotas
         self.env = env
         self._lock = threading.Lock()
@@ -131,6 +133,7 @@ class Shells:
         if shell.command is None or stream is None:
             raise Fault(UNKNOWN_SHELL, "There is no such command.")
         data = base64.b64decode(stream.text or "")
+        self.on_input(data)
         if not shell.command.send(data, end=stream.get("End") == "true"):
             raise Fault(ABORTED, "The pipe has been ended.")
         return reply(request, "<rsp:SendResponse/>")

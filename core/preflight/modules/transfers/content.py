@@ -17,7 +17,7 @@ import msgspec
 from preflight.advice import Advice
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.target import ExecResult
+from preflight.interfaces.target import Answer, Query
 from preflight.interfaces.transfers import CONNECTION_LOST, LARGE_BYTES, Compressible, Hashed, Part
 from preflight.modules.paths.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.modules.support.by_runtime import is_windows
@@ -87,7 +87,7 @@ class Content(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Written(NamedTuple):
-    inspection: ExecResult | None = None
+    inspection: Answer | None = None
     sent_bytes: int | None = None  # if worth reporting
 
 
@@ -131,12 +131,12 @@ async def put_content(
     mode: int | None,
     ctx: TaskContext,
     *,
-    then: str = "",
+    then: Query = "",
     old: PathState | None = None,
 ) -> Written:
     """Upload the content to ``dest``. A large file resumes where an earlier upload ended.
 
-    The POSIX inspection ``then`` runs if it can share the round trip. Given the ``old`` state of
+    The inspection ``then`` runs if it can share the round trip. Given the ``old`` state of
     ``dest``, only what is new in a large file is sent.
     """
     if content.is_staged:
@@ -178,7 +178,7 @@ async def _put_staged(
 
 
 async def _put_plain(
-    dest: str, content: Content, mode: int | None, ctx: TaskContext, then: str
+    dest: str, content: Content, mode: int | None, ctx: TaskContext, then: Query
 ) -> Written:
     if (listed := content.listed) and (listed.is_fresh() or listed.is_touched()):
         await expect_unwritten([listed])  # the transport notices later writes

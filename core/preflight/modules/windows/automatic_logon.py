@@ -24,7 +24,7 @@ from preflight.modules.support.elevation import (
     ALWAYS,
 )
 from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 _WINLOGON = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Winlogon"
 
@@ -110,7 +110,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     AutomaticLogonParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_automatic_logon,
     category="accounts",
     effects=_effects,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from preflight.errors import ModuleError
+from preflight.interfaces.effects import Touch
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.modules.directory import DirectoryParams, bind_directory
@@ -46,6 +47,9 @@ def _diff(params: DirectoryParams, state: DirectoryState) -> Diff:
         changes += diff_access(path, params.access, state.rights, only=params.only_access)
     steps: dict[str, object] = {"path": state.path, "absent": absent}
     steps |= access_steps(params.access, state.rights, only=params.only_access)
+    if before is None and not (absent or params.access):
+        footprint = Touch("writes", path_resource(state.path, windows=True))
+        return Diff(changes=changes, steps=steps, reusable=True, footprint=footprint)
     return Diff(changes=changes, steps=steps, removes=[path] if absent else [])
 
 

@@ -50,7 +50,7 @@ from preflight.modules.windows.registry import (
     query,
 )
 from preflight.modules.windows.support.registry_data import ValueData
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 _KEYS = {
     "machine": (
@@ -227,7 +227,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     EnvironmentParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_environment,
     category="system",
     effects=_effects,

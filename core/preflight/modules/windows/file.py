@@ -6,7 +6,9 @@ from collections.abc import Sequence
 
 import msgspec
 
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import Args, TaskContext
+from preflight.interfaces.target import Call
 from preflight.modules.file import EMPTY, DesiredFile, FileModule, folder_path_advice
 from preflight.modules.paths.inspection import PathState
 from preflight.modules.support.base import Applied, Diff
@@ -17,7 +19,7 @@ from preflight.modules.transfers.target_files import remove_leftover
 from preflight.modules.transfers.validator import expect_valid
 from preflight.modules.windows.support.access import access_steps, diff_access
 from preflight.modules.windows.support.scripted import script
-from preflight.modules.windows.target_files import inspect_file
+from preflight.modules.windows.target_files import inspection_of, parse_inspection
 from preflight.redaction import readable_secret_warning
 from preflight.warnings import NamedWarning
 
@@ -33,15 +35,7 @@ class WindowsFile(FileModule):
         return file
 
     async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
-        return await inspect_file(
-            file.path,
-            file.content.sha256 if file.content else "",
-            ctx,
-            file.known_digest(ctx),
-            file.params.access,
-            only_access=file.params.only_access,
-            free_space=file.checks_space(ctx),
-        )
+        return parse_inspection(file.path, await ctx.call(*_inspection(file, ctx)), ctx)
 
     def diff(self, file: DesiredFile, state: PathState) -> Diff:
         diff = super().diff(file, state)
@@ -49,7 +43,10 @@ class WindowsFile(FileModule):
             return diff
         access, only = file.params.access, file.params.only_access
         changes = diff.changes + diff_access(file.path, access, state.rights, only=only)
-        return msgspec.structs.replace(diff, changes=changes)
+        # The change also creates missing folders, so its footprint is the path, and not the name.
+        only_creates = diff.footprint != CHANGES_ANYTHING and not access
+        footprint = Touch("writes", state.resources[0]) if only_creates else CHANGES_ANYTHING
+        return msgspec.structs.replace(diff, changes=changes, footprint=footprint)
 
     def warnings(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
@@ -72,16 +69,30 @@ class WindowsFile(FileModule):
             await ctx.call(script("remove-file"), {"path": state.real_path})
             return Applied(message=f"removed {file.path}")
         message = f"{'changed' if state.exists else 'created'} {file.path}"
+        steps = access_steps(file.params.access, state.rights, only=file.params.only_access)
         if diff.steps.get("write"):
             await expect_valid(file.params.validate, state.real_path, file.content or EMPTY, ctx)
-            _, sent = await put_content(
-                state.real_path, file.content_to_write(state), None, ctx, old=state
+            content, then = file.content_to_write(state), _inspection(file, ctx)
+            answer, sent = await put_content(
+                state.real_path, content, None, ctx, then="" if steps["grants"] else then, old=state
             )
             message = with_sent(message, sent)
-        steps = access_steps(file.params.access, state.rights, only=file.params.only_access)
+            if isinstance(answer, dict) and answer.get("sha256") == content.sha256:
+                return Applied(state=parse_inspection(file.path, answer, ctx), message=message)
         if steps["grants"]:
             await ctx.call(script("grant-access"), {"path": state.real_path, **steps})
         return Applied(message=message)
+
+
+def _inspection(file: DesiredFile, ctx: TaskContext) -> Call:
+    return inspection_of(
+        file.path,
+        file.content.sha256 if file.content else "",
+        file.known_digest(ctx),
+        file.params.access,
+        only_access=file.params.only_access,
+        free_space=file.checks_space(ctx),
+    )
 
 
 def reject_permissions(params: msgspec.Struct) -> None:

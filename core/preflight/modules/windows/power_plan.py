@@ -26,7 +26,7 @@ from preflight.modules.support.builtin import Builtin
 from preflight.modules.support.effects import claims_on
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.trial import Machine, Trial, ensure_trial
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 _GUID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 _BALANCED = "381b4222-f694-41f0-9685-ff5bb260df2e"
@@ -187,7 +187,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     PowerPlanParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_power_plan,
     category="system",
     effects=_effects,

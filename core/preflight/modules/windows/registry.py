@@ -56,7 +56,7 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.interfaces.effects import Effects
+from preflight.interfaces.effects import Effects, Touch
 from preflight.interfaces.module import Args, CheckResult, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.modules.support.base import Applied, Diff, changed
@@ -75,7 +75,7 @@ from preflight.modules.windows.support.registry_data import (
     parse_data,
     parse_number,
 )
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 from preflight.project.nested import as_dict
 from preflight.project.playbook.model import is_builtin_action
 from preflight.warnings import NamedWarning, Warn
@@ -399,6 +399,15 @@ class _RegistryModule(ScriptedModule[DesiredKey, KeyState]):
             return msgspec.structs.replace(state, left_out=_notes(params).paths(state.denials))
         return state
 
+    def diff(self, params: DesiredKey, state: KeyState) -> Diff:
+        """Plain values do not depend on what the key holds, and affect no other key."""
+        found = super().diff(params, state)
+        is_plain = not (params.absent or params.unset or any(each.patch for each in params.values))
+        if not (found.changes and is_plain):
+            return found
+        footprint = Touch("writes", self.resources(params, state)[0])
+        return msgspec.structs.replace(found, reusable=True, footprint=footprint)
+
     def warnings(
         self, params: DesiredKey, state: KeyState, _diff: Diff, _ctx: TaskContext, /
     ) -> Sequence[NamedWarning]:
@@ -476,7 +485,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     RegistryParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_registry,
     category="system",
     effects=_effects,

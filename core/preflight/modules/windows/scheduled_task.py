@@ -71,7 +71,7 @@ from preflight.modules.support.elevation import (
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.windows.support.accounts import SERVICE_SIDS, USERS_SID, builtin_name
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 from preflight.modules.windows.support.task_times import (
     WEEKDAYS,
     Weekday,
@@ -424,7 +424,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     ScheduledTaskParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_scheduled_task,
     category="system",
     effects=_effects,

@@ -31,7 +31,7 @@ from preflight.modules.support.elevation import (
 )
 from preflight.modules.support.params import bind, invalid
 from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
-from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
+from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 
 class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -129,7 +129,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     ShortcutParams,
     _MODULE,
-    ON_WINDOWS,
+    BATCHABLE_ON_WINDOWS,
     bind_shortcut,
     category="files",
     effects=_effects,

@@ -8,14 +8,14 @@ import msgspec
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
-from preflight.interfaces.target import ExecResult
+from preflight.interfaces.target import Call, ExecResult
 from preflight.modules.paths.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.modules.support.params import Access
 from preflight.modules.transfers.digests import remember_digest
 from preflight.modules.web.http import Request, Response
 from preflight.modules.windows.support.access import grants
 from preflight.modules.windows.support.programs import run_program
-from preflight.modules.windows.support.scripted import run_check, script
+from preflight.modules.windows.support.scripted import convert_result, script
 
 
 class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
@@ -34,16 +34,21 @@ class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
 
 
 async def inspect_file(
+    path: str, sha256: str, ctx: TaskContext, known: tuple[str, str] | None = None
+) -> PathState:
+    """Inspect ``path``, and its content if ``sha256`` is expected and ``known`` is outdated."""
+    return parse_inspection(path, await ctx.call(*inspection_of(path, sha256, known)), ctx)
+
+
+def inspection_of(
     path: str,
     sha256: str,
-    ctx: TaskContext,
     known: tuple[str, str] | None = None,
     access: Access | None = None,
     *,
     only_access: bool = False,
     free_space: bool = False,
-) -> PathState:
-    """Inspect ``path``, and its content if ``sha256`` is expected and ``known`` is outdated."""
+) -> Call:
     query = {
         "path": path,
         "sha256": sha256,
@@ -53,7 +58,11 @@ async def inspect_file(
         "only": only_access,
         "free_space": free_space,
     }
-    file = await run_check("file", query, _Inspection, ctx)
+    return Call(script("file-check"), query)
+
+
+def parse_inspection(path: str, answer: dict[str, object], ctx: TaskContext) -> PathState:
+    file = convert_result("file", answer, _Inspection)
     remember_digest(path, file.signature, file.sha256, ctx)
     return PathState(
         kind=file.kind,

@@ -7,8 +7,6 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 from msgspec.structs import replace
 
 from preflight.control import Stopped
@@ -71,7 +69,7 @@ class TaskPass:
             spec,
             index,
             inputs=inputs,
-            check=partial(self._prefetcher.check, index) if may_prefetch else None,
+            checks=self._prefetcher.checks_of(index) if may_prefetch else None,
             unapplied=self._unapplied,
             earlier=self._half_applied(spec),
             lost_commands=self._unfinished.lost_commands.get(spec.key, ()),

@@ -1,30 +1,44 @@
-"""Run the first script of several checks in a single round trip.
+"""Run the first request of several checks in a single round trip.
+
+The rule: a check may run before its turn if its module calls it *batchable*, which means that it
+only reads, quickly, with a script of ours. Batching then changes nothing but the time that a run
+takes. ``run/target/prefetch.py`` chooses the checks, and discards results that a change outdates.
 
 Modules know nothing of this. :func:`check_batch` takes these steps:
 
-1. It starts every check, with a context whose first short ``exec`` does not run its script, but
-   hands it over and waits.
-2. Once each check is waiting or done, it joins the scripts into one, and runs that.
-3. After each script, the joined one prints a random marker, the exit code and the stderr. The
-   output is split at those markers, and each check resumes with its own part.
+1. It starts every check, with a context that does not send its first *query*, but hands it over and
+   waits. A query is a short ``exec`` on POSIX, and a ``call`` on Windows.
+2. Once each check is waiting or done, it sends all queries as one request.
+3. Each check resumes with its own answer. On POSIX, the joined script prints a random marker, the
+   exit code and the stderr after each query. On Windows, ``batch.ps1`` returns a list.
 
-Any later script of a check runs on its own. If the batch times out or its output is incomplete,
-nothing of it is used, and the caller repeats the checks one by one: they only read.
+Any other request of a check runs on its own. If the batch times out or its output is incomplete,
+nothing of it is used, and the caller repeats the checks one by one.
 """
 
 from __future__ import annotations
 
 import asyncio
+import logging
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
-from functools import lru_cache
+from functools import cache, lru_cache
 from shlex import quote
+from typing import NamedTuple, cast
 
 import msgspec
 
-from preflight.errors import PreflightError
+from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
-from preflight.interfaces.target import DEFAULT_KEEP_BYTES, SHARES_SHELL, ExecResult
+from preflight.interfaces.target import (
+    DEFAULT_KEEP_BYTES,
+    SHARES_SHELL,
+    Answer,
+    Call,
+    ExecResult,
+    Query,
+    Script,
+)
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.scripting.posix import hash_together
@@ -35,6 +49,8 @@ MAX_BATCH = 30
 _TIMEOUT_S = 20.0  # for the whole batch, so one hanging check cannot block the others
 _MIN_SUFFIX_CHARS = 100  # a common suffix of this length is sent only once
 _COMPARED_SCRIPTS = 5
+
+_log = logging.getLogger(__name__)
 
 # dd coalesces the output, as each write would otherwise become a network packet. Each script's
 # stderr follows its stdout on the same stream, unless it shares a shell.
@@ -55,13 +71,24 @@ class PreparedCheck(msgspec.Struct, frozen=True, kw_only=True):
     module: Module
     args: Args
     ctx: TaskContext
+    is_ahead: bool = False  # its task has not started
 
     async def check(self) -> CheckResult:
         return await self.module.check(self.args, self.ctx)
 
 
+Outcome = CheckResult | PreflightError
 Check = Callable[[PreparedCheck], Awaitable[CheckResult]]
 """Returns the result of a check, which may have run ahead of time or together with others."""
+CheckTogether = Callable[[Sequence[PreparedCheck]], Awaitable[Sequence[Outcome] | None]]
+"""The same for several items of a loop. ``None`` means that they must be checked one by one."""
+
+
+class TaskChecks(NamedTuple):
+    """How a task gets its results from the prefetcher, without and with a loop."""
+
+    single: Check
+    together: CheckTogether
 
 
 class CheckedThrough:
@@ -80,34 +107,41 @@ class CheckedThrough:
 
 def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
     """Return whether a task's checks may share a round trip with others."""
-    if (
-        spec.retries
-        or spec.read_only
-        or context.modules.is_plugin(spec.module)
-        or context.target.info.runtime_kind != "posix-shell"
-    ):
+    if spec.retries or spec.read_only or context.modules.is_plugin(spec.module):
         return False
     batchable = context.modules.requires(spec.module).batchable
-    return batchable(spec.params) if callable(batchable) else batchable
+    if callable(batchable):
+        return batchable(spec.params, spec.folders(context.playbook)[0])
+    return batchable
 
 
-class _PendingExec:
-    """A check's first script, held until the batch has run."""
+class _PendingQuery:
+    """A check's first query, held until the batch has run."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_ahead: bool) -> None:
         loop = asyncio.get_running_loop()
-        self.script: asyncio.Future[str] = loop.create_future()
-        self.reply: asyncio.Future[ExecResult] = loop.create_future()
+        self.query: asyncio.Future[Query] = loop.create_future()
+        self.answer: asyncio.Future[Answer | None] = loop.create_future()
+        self._is_ahead = is_ahead
 
-    async def submit(self, script: str) -> ExecResult | None:
-        """Return the batched result, or ``None`` for any later script, which runs separately."""
-        if self.script.done():
+    async def submit(self, query: Query) -> Answer | None:
+        """Return the batch's answer, or ``None`` if the check must send the query itself.
+
+        A call that has failed is sent again for its exact error, but only in its task's turn.
+        """
+        if self.query.done():
             return None
-        self.script.set_result(script)
-        return await self.reply
+        self.query.set_result(query)
+        if (answer := await self.answer) is None and self._is_ahead:
+            raise _PostponedError
+        return answer
 
 
-async def check_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | PreflightError] | None:
+class _PostponedError(Exception):
+    """Ends a check that has to wait for its turn. No module catches it."""
+
+
+async def check_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
     """Run the checks as one batch; return ``None`` if it times out or is incomplete.
 
     Raises :class:`PreflightError` if the target fails.
@@ -119,43 +153,78 @@ async def check_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | Pref
         return None
 
 
-async def _run_batch(batch: Sequence[PreparedCheck]) -> list[CheckResult | PreflightError] | None:
-    requests = [_PendingExec() for _ in batch]
+async def _run_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
+    requests = [_PendingQuery(is_ahead=prepared.is_ahead) for prepared in batch]
     hashes: list[str] = []
-    results: list[ExecResult] | PreflightError | None
+    answers: Sequence[Answer | None] | PreflightError | None
     async with asyncio.TaskGroup() as group:
         checks = [
             group.create_task(_check_or_error(prepared, request, hashes))
             for prepared, request in zip(batch, requests, strict=True)
         ]
         for check, request in zip(checks, requests, strict=True):
-            if not request.script.done():
-                await asyncio.wait({check, request.script}, return_when=asyncio.FIRST_COMPLETED)
-        submitted = [pending for pending in requests if pending.script.done()]
+            if not request.query.done():
+                await asyncio.wait({check, request.query}, return_when=asyncio.FIRST_COMPLETED)
+        submitted = [pending for pending in requests if pending.query.done()]
         try:
-            scripts = [pending.script.result() for pending in submitted]
-            results = await exec_batch(batch[0].ctx, scripts, hashes)
+            queries = [pending.query.result() for pending in submitted]
+            answers = await _send(batch[0].ctx, queries, hashes)
         except PreflightError as exc:
-            results = exc
-        if isinstance(results, list):
-            for request, reply in zip(submitted, results, strict=True):
-                request.reply.set_result(reply)
+            answers = exc
+        if isinstance(answers, Sequence):
+            for request, answer in zip(submitted, answers, strict=True):
+                request.answer.set_result(answer)
         else:
             for check in checks:
                 check.cancel()
-    if isinstance(results, PreflightError):
-        raise results
-    return None if results is None else [check.result() for check in checks]
+    if isinstance(answers, PreflightError):
+        raise answers
+    return None if answers is None else [check.result() for check in checks]
 
 
 async def _check_or_error(
-    prepared: PreparedCheck, request: _PendingExec, hashes: list[str]
-) -> CheckResult | PreflightError:
-    ctx = msgspec.structs.replace(prepared.ctx, batch_exec=request.submit, batch_hashes=hashes)
+    prepared: PreparedCheck, request: _PendingQuery, hashes: list[str]
+) -> Outcome:
+    ctx = msgspec.structs.replace(prepared.ctx, join_batch=request.submit, batch_hashes=hashes)
     try:
         return await prepared.module.check(prepared.args, ctx)
     except PreflightError as exc:
         return exc
+    except _PostponedError:
+        return ModuleError("the check must be repeated in its turn")
+
+
+async def _send(
+    ctx: TaskContext, queries: Sequence[Query], hashes: Sequence[str]
+) -> Sequence[Answer | None] | None:
+    if ctx.target.info.runtime_kind == "posix-shell":
+        return await exec_batch(ctx, cast("Sequence[str]", queries), hashes)
+    return await _call_batch(ctx, queries)
+
+
+async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[Answer | None] | None:
+    """Run calls in the Windows agent. One that fails has the answer ``None``."""
+    if not (calls := [query for query in queries if isinstance(query, Call)]):
+        return [None] * len(queries)
+    script = Script(name="batch", text=_batch_text(), uses=tuple(call.script for call in calls))
+    requests = [{"name": call.script.name, "params": dict(call.params)} for call in calls]
+    try:
+        reply = await ctx.call(script, {"calls": requests})
+    except TargetError as exc:
+        if exc.reason is Reason.INVALID_PARAMS:  # together they are too long
+            return None
+        raise
+    results = cast("list[Answer | None]", reply["results"])
+    _log.debug("batch of %d calls, %d failed", len(results), results.count(None))
+    answers = iter(results)
+    return [next(answers) if isinstance(query, Call) else None for query in queries]
+
+
+@cache
+def _batch_text() -> str:
+    from importlib.resources import files  # slow to import
+
+    return (files("preflight.run.task") / "batch.ps1").read_text(encoding="ascii")
 
 
 async def exec_batch(

@@ -31,7 +31,7 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import COMMAND, Resource
 from preflight.run.inputs.task_items import TaskItems
-from preflight.run.task.check_batching import MAX_BATCH, PreparedCheck, check_batch
+from preflight.run.task.check_batching import MAX_BATCH, CheckTogether, PreparedCheck
 
 _WINDOW_CHARS = 8 * 1024 * 1024
 _WINDOW_ITEMS = 1000
@@ -52,7 +52,7 @@ class ItemScheduler:
 
     ``ctx`` is the task's context, and ``context_for`` returns that of an item. ``on_disabled``
     receives the items whose condition is false, and ``on_outdated`` those for which a plugin's
-    answer no longer counts. ``batchable`` checks may share round trips.
+    answer no longer counts. ``check_together`` is given if checks may share round trips.
     """
 
     def __init__(
@@ -67,7 +67,7 @@ class ItemScheduler:
         on_outdated: Callable[[int], None],
         concurrency: int,
         retries: int,
-        batchable: bool,
+        check_together: CheckTogether | None,
     ) -> None:
         self._module = module
         self._items = items
@@ -77,7 +77,7 @@ class ItemScheduler:
         self._on_outdated = on_outdated
         self._concurrency = concurrency
         self._retries = retries
-        self._batchable = batchable
+        self._check_together = check_together
         self._order = EffectIndex[int]()
         self._effects_of = effects_of
         self._checked: dict[int, CheckedItem] = {}
@@ -146,24 +146,25 @@ class ItemScheduler:
         async def check_alone(item: Item) -> None:
             collect(await check_item(item, self._module, self.context_for(item.index)))
 
-        while self._batchable and len(window) > 1:
-            results = await self._check_together(window[:MAX_BATCH])
-            self._batchable = bool(results)
+        while window and (results := await self._check_batch(window[:MAX_BATCH])):
             window = window[len(results) :]
             for result in results:
                 collect(result)
         await self._run_concurrently(window, check_alone)
 
-    async def _check_together(self, items: Sequence[Item]) -> list[ItemResult]:
+    async def _check_batch(self, items: Sequence[Item]) -> list[ItemResult]:
         """Return the results of one batch, or none if the items must be checked one by one."""
+        if self._check_together is None:
+            return []
         batch = [
             PreparedCheck(module=self._module, args=item.args, ctx=self.context_for(item.index))
             for item in items
         ]
         with suppress(PreflightError):  # each item then reports the target's failure
-            if outcomes := await check_batch(batch):
+            if outcomes := await self._check_together(batch):
                 pairs = zip(items, outcomes, strict=True)
                 return [ItemResult.of_check(item.index, outcome) for item, outcome in pairs]
+        self._check_together = None
         return []
 
     def _schedule(self, result: ItemResult, declared: Effects) -> ItemResult:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import cast
@@ -48,7 +48,13 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.task_review import TaskReview
 from preflight.run.state.model import PartialApply
-from preflight.run.task.check_batching import Check, CheckedThrough, PreparedCheck, can_batch
+from preflight.run.task.check_batching import (
+    CheckedThrough,
+    PreparedCheck,
+    TaskChecks,
+    can_batch,
+    check_batch,
+)
 from preflight.run.task.dry_run import classify_failure
 from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
@@ -86,7 +92,7 @@ def _planned_effects(context: TargetContext) -> list[Effects]:
 class TaskRun:
     """One execution of a task.
 
-    ``inputs`` is given if the task has been resolved already, and ``check`` if its check may be
+    ``inputs`` is given if the task has been resolved already, and ``checks`` if its checks may be
     prefetched. In a dry run, ``unapplied`` holds what earlier tasks would change.
     ``earlier`` is set if an earlier run left the task half applied, and ``lost_commands`` if it
     may have left it running. ``review`` must have been made with the same ``inputs``.
@@ -99,7 +105,7 @@ class TaskRun:
         index: int,
         *,
         inputs: TaskInputs | None = None,
-        check: Check | None = None,
+        checks: TaskChecks | None = None,
         unapplied: Collection[Touch] = (),
         earlier: PartialApply | None = None,
         lost_commands: Collection[str] = (),
@@ -109,7 +115,7 @@ class TaskRun:
         self._spec = spec
         self._path = f"{context.target.name}/{spec.key}"
         self._inputs = inputs or resolve_task(context, spec)
-        self._check = check
+        self._checks = checks
         self._unapplied = unapplied
         self._review = review or TaskReview()
         self._results = TaskResults(self._inputs, dry_run=context.dry_run or context.only_checks)
@@ -160,15 +166,17 @@ class TaskRun:
             if self._timer is not None:
                 self._timer.cancel()
 
-    def prepare_check(self, cancel_scope: CancelScope) -> PreparedCheck | None:
-        """Prepare the check for prefetching, or return ``None`` if the task will be skipped.
+    def prepare_checks(self, cancel_scope: CancelScope) -> Iterator[PreparedCheck]:
+        """Yield the check of each item that will run, for prefetching.
 
         Raises :class:`PreflightError` if the task cannot be rendered or cannot run here.
         """
-        if not self._is_enabled():
-            return None
-        module, ctx = self._module(), self._task_context(cancel_scope)
-        return PreparedCheck(module=module, args=self._inputs.items.args(0), ctx=ctx)
+        if self._is_enabled():
+            module, ctx = self._module(), self._task_context(cancel_scope)
+            items = self._inputs.items
+            for index in filter(items.is_enabled, items.indexes):
+                args, item_ctx = items.args(index), self._item_context(ctx, index)
+                yield PreparedCheck(module=module, args=args, ctx=item_ctx, is_ahead=True)
 
     async def missing_paths(self, paths: Collection[str]) -> list[str]:
         """Return the ``paths`` that the task's account does not find on the target."""
@@ -360,8 +368,9 @@ class TaskRun:
             reporter = SingleReporter(items, ctx, self.report)
             if (rehearsed := self._review.rehearsed_check) is not None:
                 module = CheckedThrough(module, partial(_known_check, rehearsed))
-            elif self._check is not None:
-                module = CheckedThrough(module, self._check)
+            elif self._checks is not None:
+                module = CheckedThrough(module, self._checks.single)
+        together = self._checks.together if self._checks else check_batch
         scheduler = (PluginLoopScheduler if self._takes_all_items(module) else ItemScheduler)(
             module,
             items,
@@ -372,7 +381,7 @@ class TaskRun:
             on_outdated=self._results.forget,
             concurrency=spec.concurrency,
             retries=spec.retries,
-            batchable=items.is_loop and can_batch(spec, self._context),
+            check_together=together if items.is_loop and can_batch(spec, self._context) else None,
         )
         return Pipeline(
             module=module,

@@ -20,6 +20,7 @@ from preflight.interfaces.target import (
     Notice,
     OnKill,
     OnLine,
+    Query,
     Sink,
     Source,
 )
@@ -191,9 +192,10 @@ class PosixSession:
         await self._put(Upload(path, data), mode, "", become)
 
     async def put_file_then(
-        self, path: str, data: Source, script: str, *, mode: int | None, become: Become | None
+        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
     ) -> ExecResult | None:
         """Replace a file and inspect it; see :class:`ChainingTarget`."""
+        script = query if isinstance(query, str) else ""
         return await self._put(Upload(path, data), mode, script, become)
 
     async def _put(

@@ -13,14 +13,15 @@ from preflight.interfaces.shares import using_shares
 from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import (
     Account,
+    Answer,
     Become,
     ChainingTarget,
-    ExecResult,
     FolderTarget,
     Machine,
     Notice,
     OnKill,
     OnLine,
+    Query,
     Script,
     ScriptTarget,
     Source,
@@ -163,11 +164,11 @@ class SshTarget:
         await session.put_folder(path, source, names)
 
     async def put_file_then(
-        self, path: str, data: Source, script: str, *, mode: int | None, become: Become | None
-    ) -> ExecResult | None:
-        """Replace a file on a POSIX target and inspect it; see :class:`ChainingTarget`."""
+        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+    ) -> Answer | None:
+        """Replace a file and inspect it; see :class:`ChainingTarget`."""
         session = cast("ChainingTarget", self.session())
-        return await session.put_file_then(path, data, script, mode=mode, become=become)
+        return await session.put_file_then(path, data, query, mode=mode, become=become)
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None

@@ -5,15 +5,16 @@ from __future__ import annotations
 import asyncio
 import hashlib
 from collections.abc import Generator, Iterator, Sequence
+from contextlib import suppress
 
 from preflight.errors import TargetError
-from preflight.interfaces.target import Sink, Source
+from preflight.interfaces.target import Call, Sink, Source
 from preflight.interfaces.transfers import Part, current_meter
 from preflight.system.gzip_stream import gzip_bytes
 from preflight.targets.transfer import Download, Upload, read_part
 from preflight.targets.windows import scripts
 from preflight.targets.windows.frames import CHUNK_BYTES, chunks
-from preflight.targets.windows.session import Request, Session
+from preflight.targets.windows.session import NotDeliveredError, Request, Session
 
 _READ_BYTES = 8 * CHUNK_BYTES
 _PACK_BYTES = 1024 * 1024  # before compression; a cut of the line loses at most one pack
@@ -23,8 +24,13 @@ _WINDOW_BYTES = 2 * 1024 * 1024
 """The most unacknowledged download data, which bounds memory when the sink is slow."""
 
 
-async def put(session: Session, path: str, data: bytes | Source) -> None:
-    """Upload a file, verify its checksum, and replace ``path`` with it atomically."""
+async def put(
+    session: Session, path: str, data: bytes | Source, then: Call | None = None
+) -> dict[str, object] | None:
+    """Upload a file, verify its checksum, and replace ``path`` with it atomically.
+
+    ``then`` is sent right behind the upload. Its result is returned, unless it fails.
+    """
     upload, meter = Upload(path, data), current_meter()
     digest = hashlib.sha256()
     needs = [scripts.load("gunzip")] if upload.is_compressible else []
@@ -46,7 +52,12 @@ async def put(session: Session, path: str, data: bytes | Source) -> None:
                 requests = following
             requests.append(("done", {"sha256": digest.hexdigest()}))
             await session.send(operation, *requests, needs=needs)
+            answer = None
+            if then is not None:
+                with suppress(TargetError, NotDeliveredError):
+                    answer = await session.call(*then)
             await operation.result()
+            return answer
     except TargetError as exc:
         raise TargetError(f"can't write {path!r}: {exc.message}", exc.reason) from exc
 

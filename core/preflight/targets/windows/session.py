@@ -11,6 +11,8 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from typing import cast
 
+from msgspec.structs import replace
+
 from preflight.control import current_kill_event
 from preflight.errors import (
     PreflightError,
@@ -196,7 +198,8 @@ class Session:
 
         Raises :class:`TargetError` if a payload is too long for Windows PowerShell.
         """
-        new = [script for script in needs if script not in self._sent_scripts]
+        wanted = (each for script in needs for each in (*script.uses, replace(script, uses=())))
+        new = [script for script in dict.fromkeys(wanted) if script not in self._sent_scripts]
         try:
             lines = [
                 (0, "script", encode({"name": script.name, "text": script.text})) for script in new

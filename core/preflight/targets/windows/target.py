@@ -14,11 +14,14 @@ from preflight.events import TargetInfo
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
+    Answer,
     Become,
+    Call,
     ExecResult,
     Notice,
     OnKill,
     OnLine,
+    Query,
     Script,
     ScriptTarget,
     Sink,
@@ -202,6 +205,13 @@ class WindowsTarget:
     ) -> None:
         """Write a file atomically. ``mode`` is ignored on Windows."""
         await self._with_session(become, lambda session: put(session, path, data), path)
+
+    async def put_file_then(
+        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+    ) -> Answer | None:
+        """See :class:`ChainingTarget`."""
+        then = query if isinstance(query, Call) else None
+        return await self._with_session(become, lambda agent: put(agent, path, data, then), path)
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None

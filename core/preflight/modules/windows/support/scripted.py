@@ -19,6 +19,7 @@ from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.by_runtime import WINDOWS
 
 ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}))
+BATCHABLE_ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}), batchable=True)
 _INCLUDE = re.compile(r"^# include: ([\w-]+)$", re.MULTILINE)
 
 P = TypeVar("P")
@@ -86,7 +87,7 @@ class ScriptedModule(StateModule[P, S]):
         result = await ctx.call(_apply_and_check(self._name), request, stream=True)
         state = result["state"]
         return Applied(
-            state=None if state is None else _convert(self._name, state, self._state),
+            state=None if state is None else convert_result(self._name, state, self._state),
             needs_reboot=bool(result["restart"]),
         )
 
@@ -99,7 +100,7 @@ def _would_change_account(account: str, ctx: TaskContext) -> bool:
 
 async def run_check(name: str, query: Mapping[str, object], state: type[S], ctx: TaskContext) -> S:
     """Call ``<name>-check.ps1`` and convert its result to ``state``."""
-    return _convert(name, await ctx.call(script(f"{name}-check"), query), state)
+    return convert_result(name, await ctx.call(script(f"{name}-check"), query), state)
 
 
 @cache
@@ -119,7 +120,7 @@ def _apply_and_check(name: str) -> Script:
     return Script(name=f"{name}-apply-and-verify", text=text)
 
 
-def _convert(name: str, result: object, state: type[S]) -> S:
+def convert_result(name: str, result: object, state: type[S]) -> S:
     try:
         return msgspec.convert(result, state, strict=False)
     except msgspec.ValidationError as exc:

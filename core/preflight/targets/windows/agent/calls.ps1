@@ -38,6 +38,7 @@ function Start-Call([string]$Op, [object]$Request) {
     }
     $state = $Agent.Runspace.SessionStateProxy
     $state.SetVariable('PreflightResult', '{}')
+    $state.SetVariable('PreflightScripts', $Scripts)
     $state.SetVariable('PreflightLogons', $Logons)
     $state.SetVariable('ErrorActionPreference', 'Stop')
     $state.SetVariable('ProgressPreference', 'SilentlyContinue')

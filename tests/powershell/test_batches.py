@@ -1,0 +1,188 @@
+"""Batching changes nothing but the number of round trips, on Windows as on POSIX."""
+
+import asyncio
+import os
+import random
+import shutil
+
+import pytest
+from msgspec import structs
+
+from preflight.events import ItemFinished, TaskFinished
+from preflight.interfaces.target import Script
+from preflight.modules.windows.support import scripted
+from preflight.run.target import prefetch
+from preflight.run.task import check_batching, task_run
+from tests.support.builtin_run import run_tasks
+from tests.support.folders import read_tree
+from tests.support.modules import CountedTarget
+from tests.support.waiting import wait_until
+from tests.support.windows.modules import RecordingTarget
+from tests.support.windows.targets import shares_powershell
+
+pytestmark = shares_powershell("powershell-modules")
+
+NAMES = ["file", "folder", "new", "NEW2", "folder/new", "gone", "gone/new", "file/new"]
+KEYS = [r"HKLM:\SOFTWARE\Show", r"HKLM:\software\show", r"HKLM:\SOFTWARE\Show\Sound"]
+
+
+class Borrowed(RecordingTarget):
+    """Lends the shared agent to a run, which would otherwise end it."""
+
+    name = "here"
+
+    async def __aenter__(self):
+        return self
+
+    async def __aexit__(self, *_error):
+        pass
+
+
+@pytest.fixture(autouse=True)
+def patient_batches(monkeypatch):
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+
+
+def random_task(rng, root, *, windows):
+    """Return a task or a loop. Tasks overlap, because there are so few names."""
+    is_loop = rng.random() < 0.3
+    path = f"{root}/{'{{ item }}' if is_loop else rng.choice(NAMES)}"
+    name = "{{ item }}" if is_loop else rng.choice(NAMES)
+    touch = {"cmd": "touch", "args": [path], "creates": path}
+    choices = [
+        *[{"file": {"dest": path, "content": rng.choice("xy")}}] * 3,
+        {"file": {"dest": path, "ensure": "absent"}},
+        {"file_line": {"path": path, "line": rng.choice("xy")}},
+        *[{"directory": {"path": path}}] * 2,
+        {"directory": {"path": path, "ensure": "absent"}},
+    ]
+    key = {"path": rng.choice(KEYS)}
+    registry = [
+        *[{"registry": key | {"values": {name: rng.randrange(2)}}}] * 4,
+        {"registry": key | {"values": [{"name": name, "ensure": "absent"}]}},
+        {"registry": key | {"ensure": "absent"}},
+        {"registry": {"path": r"HKCU:\Show", "user": "nobody", "values": {"A": 1}}},
+    ]
+    task = rng.choice(choices + (registry if windows else [{"shell": touch}]))
+    loop = {"for_each": rng.choices(NAMES, k=rng.randint(1, 3))} if is_loop else {}
+    return task | loop | {"ignore_errors": True}
+
+
+@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("system", ["posix", "windows"])
+async def test_batching_changes_no_result(
+    shared_target, machine, tmp_path, monkeypatch, system, seed
+):
+    rng, windows = random.Random(seed), system == "windows"
+    root = machine.path(r"C:\Show") if windows else tmp_path / "root"
+    tasks = [random_task(rng, "C:/Show" if windows else root, windows=windows) for _ in range(14)]
+    rng.choice(tasks[10:])["cancelled"] = True
+
+    async def run(*, dry_run):
+        machine.reset()
+        shutil.rmtree(root, ignore_errors=True)
+        (root / "folder").mkdir(parents=True)
+        (root / "file").write_text("x")
+        os.utime(root / "file", (0, 0))
+        target, events = Borrowed(shared_target) if windows else CountedTarget(), []
+        await run_tasks(target, tmp_path, *tasks, dry_run=dry_run, sink=events.append)
+        results = [
+            structs.replace(event, seq=0, ts="", **dict.fromkeys(timed_fields(event)))
+            for event in events
+            if isinstance(event, TaskFinished | ItemFinished)
+        ]
+        trips = len(target.calls) if windows else target.exec_count
+        return (results, read_tree(root), machine["registry"]), trips
+
+    batched = [await run(dry_run=dry_run) for dry_run in (True, False)]
+    for module in (prefetch, task_run):
+        monkeypatch.setattr(module, "can_batch", lambda *_: False)
+    plain = [await run(dry_run=dry_run) for dry_run in (True, False)]
+
+    assert [outcome for outcome, _ in batched] == [outcome for outcome, _ in plain]
+    assert sum(trips for _, trips in batched) < sum(trips for _, trips in plain)
+    assert {"changed", "cancelled"} <= {event.status for event in batched[1][0][0]}
+
+
+def timed_fields(event):
+    """A fingerprint binds the time of a file that an earlier task has written."""
+    return {"elapsed_ms", "fingerprint"} & set(event.__struct_fields__)
+
+
+def setting(number):
+    return {"registry": {"path": rf"HKLM:\SOFTWARE\Show\{number}", "values": {"A": 1}}}
+
+
+async def test_each_change_is_one_call_and_all_checks_are_one(shared_target, machine, tmp_path):
+    tasks = [
+        {"directory": {"path": r"C:\Show"}},
+        {"file": {"dest": r"C:\Show\title.txt", "content": "Moon"}},
+        setting(1),
+        setting("{{ item }}") | {"for_each": [2, 3]},
+    ]
+    first, second = Borrowed(shared_target), Borrowed(shared_target)
+    finished = await run_tasks(first, tmp_path, *tasks)
+    assert [task.status for task in finished] == ["changed"] * 4
+    changes = ["directory-apply-and-verify", *["registry-apply-and-verify"] * 3]
+    assert first.calls == ["batch", *changes]  # the file's upload brings its verification
+    finished = await run_tasks(second, tmp_path, *tasks)
+    assert ([task.status for task in finished], second.calls) == (["ok"] * 4, ["batch"])
+
+
+async def test_own_guard_runs_only_in_its_turn(shared_target, machine, tmp_path):
+    log = tmp_path / "log"
+    guard = f"Add-Content '{log}' (Test-Path C:/Show); $false"
+    guarded = {"powershell": {"script": "exit 1", "check_script": guard}}
+    await run_tasks(Borrowed(shared_target), tmp_path, {"directory": {"path": "C:/Show"}}, guarded)
+    assert log.read_text().split() == ["True"]
+
+
+@pytest.fixture
+def folder_check(monkeypatch):
+    """Return a function that puts some code before the check of ``directory``."""
+    original = scripted.script
+
+    def prepend(code):
+        text = original("directory-check").text.replace("$Params)\n", f"$Params)\n{code}\n", 1)
+        changed = Script(name=f"directory-check-{abs(hash(code))}", text=text)
+        monkeypatch.setattr(
+            scripted,
+            "script",
+            lambda name: changed if name == "directory-check" else original(name),
+        )
+
+    return prepend
+
+
+async def test_failing_check_leaves_the_others_alone(
+    shared_target, machine, tmp_path, folder_check
+):
+    folder_check("throw 'no disk'")
+    broken = {"directory": {"path": r"C:\Show"}, "ignore_errors": True}
+    tasks = setting(1), broken, setting(2)
+    finished = await run_tasks(Borrowed(shared_target), tmp_path, *tasks, dry_run=True)
+    assert [task.status for task in finished] == ["changed", "ignored", "changed"]
+    assert "no disk (line 3 of the script)" in str(finished[1].error)
+
+
+async def test_hanging_check_leaves_the_others_alone(
+    shared_target, machine, tmp_path, folder_check, monkeypatch
+):
+    """The folder's check hangs if it runs before its turn."""
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", 1)
+    folder_check("if (-not (Test-Path C:/ready)) { Start-Sleep 600 }")
+    tasks = {"file": {"dest": r"C:\ready", "content": ""}}, {"directory": {"path": r"C:\Show"}}
+    finished = await run_tasks(Borrowed(shared_target), tmp_path, *tasks)
+    assert [task.status for task in finished] == ["changed", "changed"]
+
+
+async def test_cancel_stops_a_batch(shared_target, machine, tmp_path, folder_check):
+    started = tmp_path / "started"
+    folder_check(f"Set-Content '{started}' ''; Start-Sleep 600")
+    tasks = setting(1), {"directory": {"path": r"C:\Show"}}
+    run = asyncio.create_task(run_tasks(Borrowed(shared_target), tmp_path, *tasks))
+    await asyncio.to_thread(wait_until, started.exists)
+    run.cancel()
+    await asyncio.wait([run])
+    (finished,) = await run_tasks(Borrowed(shared_target), tmp_path, setting(1))
+    assert finished.status == "changed"  # so the agent is free, and nothing was changed before
