@@ -28,6 +28,8 @@ def describe_app(app: App) -> Parts:
     if app.build:
         facts.append(f"build {one_line(app.build)}")
     state = one_line(app.state).replace("-", " "), _STYLES.get(app.state, "warning")
+    if app.is_declared:
+        state = "stopped, as the playbook says", ""
     return [state, ("".join(f", {fact}" for fact in facts), "")]
 
 

@@ -88,6 +88,16 @@ def test_explains_what_it_refuses(pwsh, tmp_path):
         assert message in pwsh(f"app {args}", code=1)
 
 
+def test_apps_with_builds_of_their_own_are_no_twins(pwsh, tmp_path):
+    for name, file in (("old", "settings.json"), ("new", "next/settings.json")):
+        folder = write_tree(tmp_path / "builds" / name, {"start.cmd": b"game"})
+        settings = json.dumps({"folder": str(folder), "command": "start"}).encode()
+        write_tree(tmp_path / name, {file: settings, "log/lock": b"", "build": b"a b 3f9a1c2b\n"})
+    assert "would be a second copy" in pwsh("app start new", code=1)
+    write_tree(tmp_path / "new", {"build": b"a b 77aa1c2b\n"})
+    assert "new starts when" in pwsh("app start new")
+
+
 def test_the_commands_behind_the_console_menu(tmp_path):
     shutil.copy(ACTION / "preflight-app.ps1", tmp_path)
     add_app(tmp_path / "off", "stopped")
@@ -117,15 +127,24 @@ def test_status_lists_every_app(pwsh, tmp_path):
         launcher(add_app(tmp_path / "swap", "held"), "waiting 0 0"),
     ):
         *table, as_json = pwsh("app status; app status --json").splitlines()
-    assert table == [
+    column = table[0].index("REASON")
+    assert [line[:column].rstrip() for line in table] == [
         "APP      STATE        UPTIME  CRASHES          BUILD",
         "away     not-running  -       0                a{0}.zip 3f9a1c2b",
         "crystal  healthy      3 h     2, last 5 h ago  -",
         "off      stopped      -       0                -",
         "swap     updating     -       0                -",
     ]
+    reasons = [
+        "sign its account in, or run 'preflight-app start away'",
+        "-",
+        "by hand: start it with 'preflight-app start off'",
+        "closed while its files are swapped",
+    ]
+    assert [line[column:] for line in table] == ["REASON", *reasons]
     empty = dict.fromkeys(("build", "uptime_s", "last_crash_s_ago", "last_crash_cause"))
-    assert json.loads(as_json)[2] == {"name": "off", "state": "stopped", "crashes": 0, **empty}
+    stopped = {"name": "off", "state": "stopped", "reason": reasons[2], "is_declared": False}
+    assert json.loads(as_json)[2] == stopped | {"crashes": 0, "forgiven_crashes": 0} | empty
 
 
 def test_swap_restarts_every_app_that_runs_from_the_folder(pwsh, tmp_path):
@@ -192,6 +211,7 @@ def test_status_of_a_launcher_of_release_0_7_is_read(pwsh, tmp_path):
     with launcher(app, ""):
         shutil.copy(STORED / "app_status_0c8820c/status", app / "log")
         output = pwsh("app status --json; Set-Content changed next-apply; app health show")
+        assert "0, and 1 before a change" in pwsh("app status")
     as_json, after_a_change = output.splitlines()
     (row,) = json.loads(as_json)
     assert (row["state"], row["uptime_s"], row["crashes"]) == ("unhealthy", 100, 1)

@@ -117,7 +117,7 @@ def healthy_app(trial, label):
         trial.desktop.copy_python(PYTHON_FOLDER)
         cleanup.callback(app.deploy, "remove", GOOD, state="absent")
         app.deploy("first", GOOD, "--skip-tags", "health")  # its account is still signed out
-        with running_launcher(trial, NAME):
+        with trial.desktop.front_window_aside(), running_launcher(trial, NAME):
             app.check_health("started")
             yield app
 
@@ -142,8 +142,8 @@ def app_listens_without_firewall_prompt(trial):
 def minimised_app_comes_back(trial):
     with healthy_app(trial, "minimised") as app:
         app.wait_for_focus("the app does not get the focus")
-        trial.desktop.minimise_focused_window()
-        app.wait_for_focus("the app stays minimised")
+        is_minimised = trial.desktop.minimise_focused_window()
+        trial.wait_until(lambda: not is_minimised(), "the app stays minimised")
 
 
 def killed_app_is_restarted(trial):

@@ -7,11 +7,11 @@ import ctypes
 import os
 import shutil
 import sys
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from ctypes import wintypes
 
 LOGON_WITH_PROFILE = 1
-SW_MINIMIZE = 6
+SW_MINIMIZE, SW_RESTORE = 6, 9
 
 
 class StartupInfo(ctypes.Structure):
@@ -79,7 +79,23 @@ class Desktop:
         return pid.value
 
     def minimise_focused_window(self):
-        ctypes.windll.user32.ShowWindow(ctypes.windll.user32.GetForegroundWindow(), SW_MINIMIZE)
+        """Return a function that tells whether the window is still minimised."""
+        user32 = ctypes.windll.user32
+        window = user32.GetForegroundWindow()
+        user32.ShowWindow(window, SW_MINIMIZE)
+        return lambda: bool(user32.IsIconic(window))
+
+    @contextmanager
+    def front_window_aside(self):
+        """The launcher cannot take the focus from an elevated terminal, such as the test's own."""
+        user32 = ctypes.windll.user32
+        window = user32.GetForegroundWindow()
+        is_desktop = window in (user32.GetShellWindow(), user32.GetDesktopWindow())
+        user32.ShowWindow(0 if is_desktop else window, SW_MINIMIZE)
+        try:
+            yield
+        finally:
+            user32.ShowWindow(0 if is_desktop else window, SW_RESTORE)
 
     def copy_python(self, folder):
         unneeded = shutil.ignore_patterns("site-packages", "test", "__pycache__")

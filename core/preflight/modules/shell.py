@@ -349,6 +349,8 @@ def _failure_message(params: ShellParams, result: ExecResult, ctx: TaskContext) 
         problem = "a script whose first line names a missing interpreter"
         return f"{params.cmd} is {problem}: install that, or save the script with LF line endings"
     name = params.cmd or "the script"
+    if last and name.endswith("preflight-app"):  # its exit code would be taken for the app's
+        return last
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
     if hint := session_hint(last, ctx.become):
         return f"{last} ({ended}); {hint}"

@@ -22,6 +22,11 @@ class App(msgspec.Struct, kw_only=True):
     uptime_s: int | None = None
     crashes: int = 0
     log: str = ""
+    is_declared: bool = False  # the playbook has stopped it
+
+    @property
+    def is_fine(self) -> bool:
+        return self.state == "healthy" or self.is_declared
 
 
 class AppList(msgspec.Struct, kw_only=True):
@@ -38,8 +43,8 @@ class AppList(msgspec.Struct, kw_only=True):
 
     @property
     def main_app(self) -> App | None:
-        """The first app that is not healthy, or else the first."""
-        return min(self.apps, key=lambda app: app.state == "healthy", default=None)
+        """The first app that is not fine, or else the first."""
+        return min(self.apps, key=lambda app: app.is_fine, default=None)
 
 
 def apps_path(project: Path) -> Path:

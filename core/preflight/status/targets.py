@@ -157,7 +157,7 @@ class TargetStatus(msgspec.Struct, frozen=True):
     def app_that_is_down(self) -> App | None:
         """An app that does not run well, unless the health checks have passed on a later visit."""
         apps = self.apps.apps if self.apps else ()
-        app = next((app for app in apps if app.state in _APP_DOWN), None)
+        app = next((app for app in apps if app.state in _APP_DOWN and not app.is_fine), None)
         if app is None or self.apps is None or not self.has_current_apps:
             return None
         if (health := self.measured_health) and health.verdict == "healthy":

@@ -62,7 +62,7 @@ def _show_table(home: Session, names: Sequence[str]) -> None:
     answers = {name: home.apps[name] for name in names if name in home.apps}
     title, jobs = f"Apps on {describe_targets(names)}", {"home.log": ("log", read_log), **TOOLS}
     home.app.push_screen(JobsDialog(title, app_table(answers), home, names, jobs))
-    doubt_health(home, [name for name, app in _apps_on(home, names) if app.state != "healthy"])
+    doubt_health(home, [name for name, app in _apps_on(home, names) if not app.is_fine])
 
 
 def list_apps(home: Session, names: Sequence[str]) -> None:

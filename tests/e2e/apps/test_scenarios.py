@@ -1,16 +1,19 @@
 """One table of scenarios, with real programs, that both launchers must treat alike."""
 
 import json
+import re
 import socket
 from importlib.resources import files
 from typing import NamedTuple
 
 import pytest
+import yaml
 
 from tests.e2e.modules.test_linux_app import exhibit as exhibit
 from tests.e2e.windows.test_launcher import Exhibit as WineExhibit
 from tests.support.folders import write_tree
 from tests.support.kiosk import needs_namespaces
+from tests.support.pages import blocks
 from tests.support.waiting import wait_until
 from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
@@ -86,7 +89,7 @@ class Linux(Machine):
             inputs |= {"command": "/usr/bin/python3", "args": ["program.py", *command]}
         write_tree(self.app.folder / "build", build)
         self.app.deploy(state="stopped", environment={"DISPLAY": DISPLAY}, **inputs)
-        self.app.start_with(HEALTHY_S=1, SIGN_IN_S=0, WINDOW_S=6, PROBE_S=3, TRY_S=2)
+        self.app.start_with(HEALTHY_S=1, SIGN_IN_S=0, HANDOVER_S=3, WINDOW_S=6, PROBE_S=3, TRY_S=2)
 
     def control(self, *args):
         return self.app.control(*args)[1]
@@ -121,7 +124,7 @@ def screen():
 def windows(screen, tmp_path_factory):
     with wine_prefix(tmp_path_factory.mktemp("scenarios") / "prefix", DISPLAY=DISPLAY) as wine:
         faults = {"Splash": 0, "Window": 12, "ProbeFail": 3, "Hang": 6, "SlowStart": 25}
-        app = WineExhibit(wine, {}, Healthy=1, Probe=1, Try=2, **faults)
+        app = WineExhibit(wine, {}, Healthy=1, Handover=3, Probe=1, Try=2, **faults)
         write_tree(app.dest, {"program.py": PROGRAM})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
@@ -165,6 +168,83 @@ def test_exhibit_that_ends_comes_back(machine, command, code, crashes):
     machine.wait_for_status("unhealthy" if crashes else "healthy", crashes)
     starts = machine.app.log().count(": starting ")
     assert starts == (1 if command is PLAYLIST else 2)
+
+
+@pytest.mark.parametrize("helper", ["server --port PORT", "sensor --pillow"])
+def test_exhibit_that_quits_beside_its_helper_comes_back_at_once(machine, port, helper):
+    """A batch file has no ``exec``, so on Windows the exhibit starts the helper itself."""
+    helper = helper.replace("PORT", str(port))
+    beside = Script(f"RUN {helper} &\nexec RUN show --window", "")
+    is_linux = isinstance(machine, Linux)
+    machine.start(beside if is_linux else ["show", "--window", "--child", *helper.split()])
+    machine.wait_for(f"{helper.split()[0]} started")
+    machine.wait_for_lasting_window()
+    machine.wait_for_lasting_window()  # the helper is now too old to be a successor
+    machine.tell("show.end", "0")
+    machine.wait_for("show started", 2)
+    machine.wait_for_status("healthy", 0)
+    assert "has no window" not in machine.app.log()
+
+
+def test_program_that_a_splash_screen_has_just_started_takes_over(machine):
+    machine.start(["splash", "--window"])
+    machine.wait_for_lasting_window()
+    machine.wait_for_lasting_window()  # the splash screen itself is now older than the limit
+    machine.tell("splash.hand-over")
+    machine.wait_for("show started")
+    machine.wait_for_log("ended with exit code 0")
+    machine.wait_for_lasting_window()
+    machine.wait_for_status("healthy", 0)
+    assert machine.count("show started") == 1
+
+
+def test_window_rule_names_the_program_and_the_cure(machine):
+    machine.start(HELPER)
+    machine.wait_for_lasting_window()
+    machine.tell("show.end", "0")
+    machine.wait_for("show started", 2)
+    assert re.search(r"python\w* had a window.* for a quicker restart", machine.app.log())
+
+
+@needs_namespaces
+def test_tool_that_ends_before_the_probe_passes_was_no_window(linux, port):
+    linux.start(Script(f"RUN tool --pillow\nRUN show --port {port}", ""), probe=str(port))
+    linux.wait_for_lasting_window()
+    linux.tell("tool.end", "0")
+    linux.wait_for_status("healthy", 0)
+    assert (linux.status()["reason"], linux.count("show started")) == (None, 1)
+
+
+@needs_namespaces
+def test_probe_from_the_manual_notices_a_hidden_window(linux):
+    (recipe,) = [text for text in blocks("docs/reference/apps.md", "yaml") if "xwininfo" in text]
+    linux.start(["Crystal", "--window"], probe=yaml.safe_load(recipe)["tasks"][0]["with"]["probe"])
+    linux.wait_for_status("healthy", 0)
+    linux.tell("Crystal.hide")
+    linux.wait_for("Crystal started", 2)
+    assert linux.status()["last_crash_cause"] == "its probe failed"
+
+
+def test_exhibit_with_two_windows_saves_when_it_is_closed(machine):
+    machine.start(["show", "--window", "--window"])
+    machine.wait_for_lasting_window()
+    if isinstance(machine, Windows):
+        machine.tell("show.hide")
+        machine.wait_for("show restored", 2)
+    assert "app_killed" not in machine.control("restart", "show")
+    assert machine.count("show saved") == 1
+
+
+def test_minimised_helper_does_not_cover_an_exhibit_in_full_screen(windows):
+    windows.start(Script("", "start /b RUN helper --window\nRUN show --window --full-screen"))
+    windows.wait_for_log("has a window", 2)
+    windows.wait_for_lasting_window()
+    windows.tell("helper.hide")
+    windows.wait_for("helper hidden")
+    windows.wait_for_lasting_window()
+    assert windows.count("helper restored") == 0
+    windows.tell("show.end", "0")
+    windows.wait_for("helper restored")
 
 
 def test_app_waits_for_a_late_server(machine, port):

@@ -173,8 +173,11 @@ def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> No
     assert {"--incognito", "--private-window"} & set(options)
     if browser == "chromium":
         assert {"--password-store=basic", "--disk-cache-dir=/dev/null"} <= set(options)
+        policies = json.loads((kiosk.etc / "chromium/policies/managed/preflight.json").read_text())
+        assert policies == {"TranslateEnabled": False}
     else:
         policies = json.loads((kiosk.etc / "firefox/policies/policies.json").read_text())
+        assert policies["policies"]["TranslateEnabled"] is False
         assert policies["policies"]["OverrideFirstRunPage"] == ""
         assert policies["policies"]["Permissions"] == {"Autoplay": {"Default": "allow-audio-video"}}
 
@@ -184,6 +187,17 @@ POLICIES_OF_0_6 = """{"policies": {
   "DisableTelemetry": true, "SkipTermsOfUse": true, "UserMessaging": {"SkipOnboarding": true}
 }}
 """
+
+
+AUTOPLAY = '"Permissions": {"Autoplay": {"Default": "allow-audio-video"}}'
+POLICIES_OF_0_7 = POLICIES_OF_0_6.replace("true}\n", f"true}},\n  {AUTOPLAY}\n")
+
+
+def test_firefox_policies_of_release_0_7_are_updated(kiosk):
+    name = "etc/firefox/policies/policies.json"
+    kiosk.create({name: POLICIES_OF_0_7})
+    kiosk.converge("linux-browser", {"url": "page", "package": "", "browser": "firefox"})
+    assert json.loads((kiosk.folder / name).read_text())["policies"]["TranslateEnabled"] is False
 
 
 def test_firefox_policies_get_autoplay_unless_they_are_the_users(kiosk):

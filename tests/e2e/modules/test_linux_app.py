@@ -532,8 +532,8 @@ def test_health_rule_and_status(exhibit):
     (exhibit.etc / "preflight/apps/show/build").write_text(f"{build}\n")
     assert exhibit.status()["build"] == build
     assert exhibit.control("status")[1].splitlines() == [
-        "APP   STATE    UPTIME  CRASHES  BUILD",
-        f"show  stopped  -       0        {build}",
+        "APP   STATE    UPTIME  CRASHES  " + "BUILD".ljust(len(build)) + "  REASON",
+        f"show  stopped  -       0        {build}  as the playbook says",
     ]
     exhibit.start_with(HEALTHY_S=0, STABLE_S=0)
     os.kill(exhibit.has_run("1"), signal.SIGTERM)  # it exits with 0, as after a film
@@ -649,6 +649,46 @@ def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
     exhibit.create({"preflight.yml": "{}"})
     exhibit.deploy()
     assert (exhibit.dest / "scores").read_text() == "0"
+
+
+def test_edit_that_the_app_makes_as_it_closes_stops_the_update_before_the_swap(exhibit):
+    script = b"#!/bin/sh" + APP
+    exhibit.build("1", start=script, unsaved=b"default")
+    exhibit.deploy()
+    exhibit.has_run("1")
+    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: error}"})
+    exhibit.build("2", start=script, unsaved=b"default")
+    assert "would move to" in exhibit.deploy(code=1)
+    exhibit.has_run("1 1")
+    assert ((exhibit.dest / "unsaved").read_text(), exhibit.saved.exists()) == ("", False)
+    exhibit.deploy(keep=["/unsaved"])
+    exhibit.has_run("1 1 2")
+    assert (exhibit.dest / "unsaved").read_text() == ""
+
+
+def test_apps_with_builds_of_their_own_may_have_the_same_start_script(exhibit):
+    exhibit.build("1")
+    exhibit.deploy()
+    exhibit.has_run("1")
+    exhibit.build("2")
+    exhibit.deploy(name="new", folder="/srv/new")
+    exhibit.has_run("1 2")
+
+
+def test_status_keeps_the_crashes_that_a_change_has_forgiven(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"sleep 600 & wait", b"sleep 1"))
+    exhibit.deploy(state="stopped")
+    assert exhibit.status()["is_declared"]
+    exhibit.start_with(HEALTHY_S=0, SIGN_IN_S=0)
+    kill_and_wait(exhibit.has_run("1"))
+    exhibit.wait_for_status("unhealthy", 1)
+    assert exhibit.status()["reason"].startswith("has crashed in its first hour")
+    (exhibit.etc / "preflight/changed").write_text("unrelated\n")
+    exhibit.wait_for_status("healthy", 0)
+    assert "0, and 1 before a change" in exhibit.control("status")[1]
+    exhibit.control("stop", "show")
+    status = exhibit.status()
+    assert (status["reason"].partition(":")[0], status["is_declared"]) == ("by hand", False)
 
 
 SERVER = b"""

@@ -151,6 +151,8 @@ def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
     assert machine.hive("kiosk")[r"Control Panel\Desktop"]["ScreenSaveActive"] == ["String", "0"]
     explorer = machine.hive("kiosk")[r"Software\Microsoft\Windows\CurrentVersion\Explorer\Advanced"]
     assert explorer["StartShownOnUpgrade"] == ["DWord", 1]
+    edge = machine["registry"][r"HKEY_LOCAL_MACHINE\SOFTWARE\Policies\Microsoft\Edge"]
+    assert edge == {"TranslateEnabled": ["DWord", 0]}
     assert machine["lsa"] == {"DefaultPassword": "hunter2"}
     assert machine["accounts"]["kiosk"] in machine["tasks"][r"\Preflight|Browser"]
     assert set(apply(tmp_path)) == {"ok", "skipped"}

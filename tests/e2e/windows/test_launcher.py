@@ -196,10 +196,10 @@ def test_minimised_exhibit_comes_back_after_a_pause_and_a_hidden_hang_is_a_hang(
     assert "is back" not in app.log()
     (app.folder / "log/paused").unlink()
     app.wait_for("show is back")
+    app.wait_for("tracker is back")  # the exhibit does not fill the screen
     write_tree(app.dest, {"show.ghost": b""})
     app.wait_status(phase="unhealthy", detail="has a window that does not answer")
     assert "does not answer; last output: " in app.control("health", "show")
-    assert "tracker is back" not in app.log()
     app.close()
     assert app.wait_status()["killed"]
     assert "python did not close within 5 s, and was killed" in app.log()

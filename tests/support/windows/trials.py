@@ -1,7 +1,7 @@
 """Stand in for the PC of ``tests/real_windows``: with the simulated one, or by only planning."""
 
 import os
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from shlex import quote
 from unittest.mock import create_autospec
 
@@ -105,6 +105,7 @@ class PlanningTrial(Trial):
         super().__init__(project, logs)
         self.desktop = create_autospec(Desktop, instance=True)
         self.desktop.processes.side_effect = lambda _, text="": [7] * (text == "trial-app.py")
+        self.desktop.front_window_aside.side_effect = nullcontext
         self.commands, self.expected_failures, self._planned = [], [], set()
 
     def preflight(self, name, *arguments):

@@ -4,6 +4,9 @@
 # The rule. An app is up while its command runs or, if that exited with 0, a program that it left
 # behind. Once it has shown a window, it needs a window. Otherwise it has ended, and is restarted.
 # A program, unlike a script, answers for the windows of its children for as long as it runs.
+# Two facts overrule the windows, which we can only infer. If the command had a window of its own,
+# only what has started in its last minute outlives it. And a window that closed before the probe
+# first passed does not count.
 # A missing window or a failing probe is a fault. After 30 seconds of a fault, the app is restarted.
 #
 # The states, as "status" shows them:
@@ -44,6 +47,7 @@ STABLE_S=60       # a crash before this age delays the next start
 MAX_DELAY_S=60
 HOUR_S=3600       # of the health rule
 SIGN_IN_S=60      # for so long after the sign-in, a crash alone is not unhealthy
+HANDOVER_S=60     # before the end of a command with a window, in which its successor may start
 LINGER_S=3        # for a program's children to end after it
 WINDOW_S=30       # without a window, until the restart
 PROBE_S=30        # with a failing probe, until the restart
@@ -57,7 +61,7 @@ LOG_BYTES=2000000
 
 . /etc/preflight/session.sh
 self=/usr/local/bin/preflight-app apps=/etc/preflight/apps changed=/etc/preflight/changed
-verb=$1 name=$2
+verb=$1 name=$2 handover_from=''
 app=$apps/$name state=$HOME/.local/state/preflight
 read -r boot </proc/sys/kernel/random/boot_id
 read -r machine 2>/dev/null </etc/machine-id # tells a container's apps from ours
@@ -151,8 +155,28 @@ has_window() {
   grep -qsE '/lib(X11|xcb|wayland-client)[.-]' "/proc/$1/maps" || { [ $? = 2 ] && is_alive "$1"; }
 }
 
+# Succeed if the process, or one of $members above it, has started before $handover_from.
+is_helper() {
+  member=$1
+  while is_among "$member" "$members" && read_process "$member"; do
+    # shellcheck disable=SC2086 # split the fields. The 20th is the start, in hundredths of a second
+    set -- ${stat##*) }
+    [ $((${20} / 100)) -ge "$handover_from" ] || return 0
+    member=$parent
+  done
+  return 1
+}
+
+# Print the processes that can keep the app up.
+successors() {
+  members=$(processes)
+  for pid in $members; do
+    if [ -z "$handover_from" ] || ! is_helper "$pid"; then echo "$pid"; fi
+  done
+}
+
 find_program() {
-  for pid in $(processes); do
+  for pid in $(successors); do
     if read_process "$pid" && ! is_reporter; then return 0; fi
   done
   return 1
@@ -291,7 +315,10 @@ forget_window() { window_pid='' window_opened='' window_lost='' only_splash=true
 # Succeed, and set $window_pid, if one of the given processes has a window.
 find_window() {
   for window_pid in $1; do
-    if has_window "$window_pid"; then return 0; fi
+    if has_window "$window_pid"; then
+      window_program=$comm
+      return 0
+    fi
   done
   window_pid=
   return 1
@@ -309,16 +336,18 @@ find_window_owner() {
 # Set $window_lost to the time since which an app that has shown a window has had none.
 follow_window() {
   if [ -z "$code" ] && ! is_shell "$command_pid" && is_alive "$command_pid"; then
-    find_window "$command_pid" || ! is_alive "$command_pid" || forget_window
+    if find_window "$command_pid"; then had_own_window=true; elif is_alive "$command_pid"; then forget_window; fi
   elif [ -z "$window_pid" ] || ! is_alive "$window_pid"; then
-    members=$(processes)
+    members=$(successors)
     if find_window "$members"; then find_window_owner "$members"; fi
   fi
   if [ -n "$window_pid" ]; then
-    [ -n "$window_opened" ] || log "process $window_pid has a window"
+    [ -n "$window_opened" ] || log "$window_program has a window"
     window_opened=${window_opened:-$now} window_lost=''
     if [ -z "$code" ] || $handed_over; then window_cause="its window closed"; fi
     if has_lasted "$window_opened" $HEALTHY_S; then only_splash=false; fi
+  elif [ -n "$probe$probe_command" ] && $never_passed; then
+    forget_window
   elif [ -n "$window_opened" ]; then
     window_opened='' window_lost=$now
   fi
@@ -375,10 +404,11 @@ find_fault() {
 # --- Crashes, and the status file
 
 forget_crashes() { crashes=0 crashed=0 unhealthy_until=0 last_cause='' early_exits=0 early_after=0; }
+forgive_crashes() { forgiven=$((forgiven + crashes)); forget_crashes; }
 
 # Takes the phase: "waiting" for a start, "running", a fault's grade, or "ending". Then what is amiss.
 report() {
-  line="$boot-$served $1 $started $crashes $crashed $unhealthy_until $last_cause|$token|$early_exits|$early_after|$2"
+  line="$boot-$served $1 $started $crashes $crashed $unhealthy_until $last_cause|$token|$early_exits|$early_after|$2|$forgiven"
   if [ "$line" = "$reported" ] && [ -e "$state/$name.status" ]; then return; fi
   # Writing in place also works on a full disk. Readers take the first line.
   printf '%s\n' "$line" 2>/dev/null 1<>"$state/$name.status" && reported=$line
@@ -397,7 +427,7 @@ follow_change() {
   [ "${latest:-$token}" != "$token" ] || return 0
   [ "$crashes" = 0 ] || log "the machine has changed, so earlier crashes no longer count"
   token=$latest delay=1 due=0
-  forget_crashes
+  forgive_crashes
   [ -z "$first_start" ] || note_first_start
 }
 
@@ -538,6 +568,7 @@ is_up() {
     code=$? exited=$now window_cause=''
     log "$program ended with exit code $code"
     [ $code = 0 ] || cause="exit code $code"
+    if $had_own_window; then handover_from=$((now - HANDOVER_S)); fi
     [ $code = 0 ] && [ "$name" != browser ] && has_programs || return
     log "the processes that it started are still running"
   elif ! has_programs; then
@@ -551,7 +582,8 @@ is_up() {
 
 # Look at the app once a second, until it has ended or a fault has lasted too long.
 watch_app() {
-  code='' cause='' handed_over=false probe_tried=0 never_passed=true probe_fault="fails its probe" probe_failed=''
+  code='' cause='' handed_over=false had_own_window=false handover_from=''
+  probe_tried=0 never_passed=true probe_fault="fails its probe" probe_failed=''
   [ -z "$probe$probe_command" ] || probe_failed=$now
   forget_window
   while true; do
@@ -571,6 +603,9 @@ watch_app() {
   done
   log "$name $fault, so it is restarted"
   cause=$fault_cause
+  [ "$window_grade" = overdue ] || return 0
+  log "$window_program had a window, or had loaded the library for one. If it is the exhibit, end the script with" \
+    "'exec PROGRAM' for a quicker restart. If it is only a tool, give the app a probe"
 }
 
 # Root is closing the app, and reports if it has to kill it. Take over only if root has gone.
@@ -611,7 +646,7 @@ is_server_ready() {
 # Takes the uptime of the sign-in, if that is what has started the launcher.
 supervise() {
   served=$(print_request) signed_in=$1 token=$(print_token)
-  delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid=''
+  delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
   forget_crashes
   remember_session
@@ -659,20 +694,20 @@ duration() {
   fi
 }
 
-# Set what "report" wrote, and fail if that is outdated. The launchers of 0.5.0 and 0.6.0 write only the first fields.
+# Set what "report" wrote, and fail if that is outdated. Earlier launchers write only the first fields.
 read_report() {
   line=$(head -n 1 "$state/$name.status" 2>/dev/null)
-  IFS='|' read -r record token early_exits early_after fault <<END
+  IFS='|' read -r record token early_exits early_after fault forgiven <<END
 $line
 END
   read -r served phase started crashes crashed unhealthy_until last_cause <<END
 $record
 END
   case $phase in windowless | closed) phase=slow fault="has no window" ;; esac
-  latest=$(print_token)
+  latest=$(print_token) forgiven=${forgiven:-0}
   if [ -z "$crashed" ]; then forget_crashes
   elif [ -z "$early_exits" ]; then early_exits=0
-  elif [ "${latest:-$token}" != "$token" ]; then forget_crashes # as the launcher is about to
+  elif [ "${latest:-$token}" != "$token" ]; then forgive_crashes # as the launcher is about to
   fi
   [ "$served" = "$boot-$(print_request)" ]
 }
@@ -683,6 +718,7 @@ assess() {
   has_launcher || verdict=not-running
   if [ $verdict = not-running ] || ! read_report; then
     forget_crashes
+    forgiven=0
     return
   fi
   read_clock
@@ -699,6 +735,19 @@ assess() {
   elif [ "$early_exits" -ge 3 ]; then
     verdict=unhealthy problem="keeps ending: it exited with 0 after $early_after s, $early_exits times in a row"
   fi
+}
+
+# Print the verdict with its figures, and on a second line its reason.
+own_status() {
+  assess
+  read_clock
+  echo "$verdict ${uptime:-null} $crashes $forgiven $((now - crashed)) $last_cause"
+  case $verdict:$uptime in
+    not-running:*) if enter_session; then problem="it has no launcher: run 'preflight-app start $name'"; fi ;;
+    starting:) problem=${problem:-waits for its next start} ;;
+    starting:*) problem=${problem:-has been up for less than $HEALTHY_S s} ;;
+  esac
+  printf '%s\n' "$problem" | sed 's|//[^/]*@|//|' # without a password
 }
 
 # Print the app's last three distinct lines since its deploy or sign-in, as one short and plain line.
@@ -877,11 +926,16 @@ fingerprint() (
   cksum <"$folder/$program" || [ ! -d "$folder" ] || printf '%s\n' "$folder"
 ) 2>/dev/null
 
+# A build's line ends with its digest. A new app has none before its first swap has ended.
+has_other_build() {
+  read -r our_build <"$app/build" && read -r its_build <"$1/build" && [ "${our_build##* }" != "${its_build##* }" ]
+} 2>/dev/null
+
 # Succeed, and set $twin, if this app is new and runs the same as another, as after a rename.
 has_twin() {
   [ ! -e "$app/settings" ] && ours=$(fingerprint "$app/next") || return
   for twin in $(app_names); do
-    if [ "$(fingerprint "$apps/$twin")" = "$ours" ]; then return 0; fi
+    if [ "$(fingerprint "$apps/$twin")" = "$ours" ] && ! has_other_build "$apps/$twin"; then return 0; fi
   done
   return 1
 }
@@ -1105,15 +1159,22 @@ control() {
 # --- Status, as root
 
 read_status() {
-  app=$apps/$name
-  read -r verdict uptime crashes ago last_cause <<END
-$(as_account own-status 2>/dev/null | tr -cd 'a-z0-9 -')
+  app=$apps/$name declared=false
+  { read -r verdict uptime crashes forgiven ago last_cause; read -r why; } <<END
+$(as_account own-status 2>/dev/null | LC_ALL=C tr -cd '\n -~')
 END
   # The account wrote these, and some shells run commands that they find in arithmetic.
-  case ${uptime#null}$crashes$ago in '' | *[!0-9]*) verdict=not-running uptime=null crashes=0 ;; esac
+  case ${uptime#null}$crashes$forgiven$ago in '' | *[!0-9]*) verdict=not-running uptime=null crashes=0 forgiven=0 ;; esac
+  case $verdict in *[!a-z-]*) verdict=not-running ;; esac
+  [ "$verdict" != not-running ] || why=${why:-its account is not signed in}
   if is_blocked; then
-    case $reason in stopped*) verdict=stopped ;; paused*) verdict=paused ;; *) verdict=updating ;; esac
+    case $reason in
+      stopped*) verdict=stopped why="by hand${reason#stopped}" ;;
+      paused*) verdict=paused why=${reason#paused } ;;
+      *) verdict=updating why=$reason ;;
+    esac
   fi
+  if grep -qsx declared "$app/stopped"; then declared=true why="as the playbook says"; fi
   build=$(head -n 1 "$app/build" 2>/dev/null | tr -d '\000-\037\177')
 }
 
@@ -1124,25 +1185,27 @@ status_objects() {
     read_status
     [ "$crashes" != 0 ] || ago=null
     printf '{"name":"%s","state":"%s","build":%s,' "$name" "$verdict" "$(json_text "$build")"
-    printf '"uptime_s":%s,"crashes":%s,' "$uptime" "$crashes"
+    printf '"reason":%s,"is_declared":%s,' "$(json_text "$why")" "$declared"
+    printf '"uptime_s":%s,"crashes":%s,"forgiven_crashes":%s,' "$uptime" "$crashes" "$forgiven"
     printf '"last_crash_s_ago":%s,"last_crash_cause":%s}\n' "$ago" "$(json_text "$last_cause")"
   done
 }
 
 status_rows() {
-  printf 'APP\tSTATE\tUPTIME\tCRASHES\tBUILD\n'
+  printf 'APP\tSTATE\tUPTIME\tCRASHES\tBUILD\tREASON\n'
   for name in $(app_names); do
     read_status
     if [ "$uptime" = null ]; then uptime=-; else uptime=$(duration "$uptime"); fi
     [ "$crashes" = 0 ] || crashes="$crashes, last $(duration "$ago") ago"
-    printf '%s\t%s\t%s\t%s\t%s\n' "$name" "$verdict" "$uptime" "$crashes" "${build:--}"
+    [ "$forgiven" = 0 ] || crashes="$crashes, and $forgiven before a change"
+    printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$name" "$verdict" "$uptime" "$crashes" "${build:--}" "${why:--}"
   done
 }
 
 align_columns() {
   awk -F '\t' '
-    { for (i = 1; i <= 5; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } }
-    END { for (n = 1; n <= NR; n++) { for (i = 1; i < 5; i++) printf "%-" width[i] "s  ", cell[n, i]; print cell[n, 5] } }'
+    { for (i = 1; i <= 6; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } }
+    END { for (n = 1; n <= NR; n++) { for (i = 1; i < 6; i++) printf "%-" width[i] "s  ", cell[n, i]; print cell[n, 6] } }'
 }
 
 status() {
@@ -1174,6 +1237,6 @@ case $verb in
   has-launcher) has_launcher ;;
   lacks-launcher) ! has_launcher && enter_session ;;
   own-health) own_health ;;
-  own-status) assess; read_clock; echo "$verdict ${uptime:-null} $crashes $((now - crashed)) $last_cause" ;;
+  own-status) own_status ;;
   *) die "usage: preflight-app start|stop|restart|health NAME, preflight-app status [--json], or preflight-app pause|resume" ;;
 esac

@@ -10,7 +10,8 @@
 # The rule:
 #   1. An app is up while its command runs or, if that exited with 0, a program that it left behind.
 #      Otherwise it has ended, and is restarted. Any other exit code is a crash, and so is the failure
-#      of a program that had a window.
+#      of a program that had a window. If the command had a window of its own, only what has started
+#      in its last minute outlives it.
 #   2. A fault that lasts is a crash too: 30 s without a window after it has shown one, 30 s of a failing
 #      probe, or 60 s of a window that does not answer. In the first five minutes, a slow start is no fault.
 #   3. A program, unlike a script, answers for the programs that it starts: their exit codes do not count.
@@ -42,6 +43,7 @@ $Verb, $Name = [string]$args[0], [string]$args[1]
 $HealthySeconds = 15      # before this age, an app is starting
 $SlowStartSeconds = 300   # up to this age, it may still be loading
 $SplashSeconds = 15       # a window that lasts less may be a splash screen
+$HandoverSeconds = 60     # before the end of a command with a window, in which its successor may start
 $FaultSeconds = 10        # from a fault to the state unhealthy
 $WindowSeconds = 30       # from the end of the last window to the restart
 $ProbeFailSeconds = 30    # from the first failed probe to the restart
@@ -370,7 +372,8 @@ public class AppStarter {
 public class AppWindow {
     const int StyleIndex = -16, Caption = 0xC00000, MinimizeBox = 0x20000, Minimized = 0x20000000, ShowRestored = 9;
     const int StaticKind = 0x1F, Icon = 3, Bitmap = 14, ButtonKind = 0xF, DefaultButton = 1, ReadOnly = 0x800;
-    const int LastStandardButton = 11, MessageBoxText = 0xFFFF, NullMessage = 0, GetText = 0xD, AbortIfHung = 2;
+    const int LastStandardButton = 11, MessageBoxText = 0xFFFF, NullMessage = 0, GetText = 0xD, CloseMessage = 0x10, AbortIfHung = 2;
+    const int Disabled = 0x8000000, NearestScreen = 2;
     public readonly IntPtr Handle;
     public readonly int ProcessId;
     public readonly long Area;
@@ -385,10 +388,12 @@ public class AppWindow {
     [DllImport("user32.dll")] static extern bool GetWindowRect(IntPtr window, [Out] int[] edges);
     [DllImport("user32.dll")] static extern int GetWindowLongW(IntPtr window, int index);
     [DllImport("user32.dll")] static extern int GetDlgCtrlID(IntPtr window);
-    [DllImport("user32.dll")] static extern int GetSystemMetrics(int index);
     [DllImport("user32.dll")] static extern IntPtr GetForegroundWindow();
     [DllImport("user32.dll")] static extern bool SetForegroundWindow(IntPtr window);
     [DllImport("user32.dll")] static extern bool ShowWindowAsync(IntPtr window, int command);
+    [DllImport("user32.dll")] static extern bool PostMessageW(IntPtr window, int message, IntPtr first, IntPtr second);
+    [DllImport("user32.dll")] static extern IntPtr MonitorFromWindow(IntPtr window, int fallback);
+    [DllImport("user32.dll")] static extern bool GetMonitorInfoW(IntPtr screen, [In, Out] int[] info);
     [DllImport("user32.dll")] static extern int SendInput(int count, byte[] inputs, int size);
     [DllImport("user32.dll")] static extern bool EnumWindows(Visitor visit, IntPtr unused);
     [DllImport("user32.dll", CharSet = CharSet.Unicode)] static extern int GetClassNameW(IntPtr window, StringBuilder name, int size);
@@ -426,7 +431,25 @@ public class AppWindow {
 
     bool Is(params string[] classes) { return Array.IndexOf(classes, className) >= 0; }
     public bool IsTaskDialog() { return ListVisible(Handle).Exists(control => control.Is("directuihwnd")); }
-    public void Restore() { ShowWindowAsync(Handle, ShowRestored); }
+    bool IsDesktop() { return Is("", "#32769", "progman", "workerw", "shell_traywnd"); }
+    IntPtr Screen() { return MonitorFromWindow(Handle, NearestScreen); }  // of a minimised window, the one that it was on
+
+    bool CoversScreen() {
+        int[] info = new int[10];  // MONITORINFO: its size in bytes, and then the screen's edges
+        info[0] = 4 * info.Length;
+        return GetMonitorInfoW(Screen(), info) && Area >= (long)(info[3] - info[1]) * (info[4] - info[2]);
+    }
+
+    bool IsFullScreen() { return !IsDesktop() && (style & Caption) != Caption && CoversScreen(); }
+
+    // A window is disabled while it waits for a dialog.
+    public bool AskToClose() { return (style & Disabled) == 0 && PostMessageW(Handle, CloseMessage, IntPtr.Zero, IntPtr.Zero); }
+
+    // Only the window in front is asked, because Windows keeps unseen ones that fill the screen.
+    public void RestoreUnlessCovering() {
+        AppWindow front = new AppWindow(GetForegroundWindow());
+        if (!front.IsFullScreen() || front.Screen() != Screen()) ShowWindowAsync(Handle, ShowRestored);
+    }
 
     // Send a message that does nothing. The task ends when the window has answered, or is gone.
     public Task Ping() {
@@ -472,10 +495,7 @@ public class AppWindow {
     public bool TakeFocus(bool onlyFromDesktop) {
         AppWindow front = new AppWindow(GetForegroundWindow());
         if (front.ProcessId == ProcessId) return true;
-        long screen = (long)GetSystemMetrics(0) * GetSystemMetrics(1);
-        bool isDesktop = front.Is("", "#32769", "progman", "workerw", "shell_traywnd");
-        bool isExhibit = front.Area >= screen && (front.style & Caption) != Caption;
-        if (!isDesktop && (onlyFromDesktop || isExhibit && Area < screen)) return false;
+        if (!front.IsDesktop() && (onlyFromDesktop || front.IsFullScreen() && !CoversScreen())) return false;
         // Windows lets the source of the last input move the focus. This is an empty mouse event.
         byte[] input = new byte[IntPtr.Size == 8 ? 40 : 28];
         SendInput(1, input, input.Length);
@@ -690,13 +710,11 @@ function Wait-Closed([int]$Seconds, [scriptblock]$Remaining) {
     while ((& $Remaining) -and $waited.Elapsed.TotalSeconds -lt $Seconds) { Start-Sleep -Milliseconds 100 }
 }
 
-# Return the IDs of the processes that were asked. Any process may end by itself meanwhile.
+# Return the IDs of the processes that were asked, through each of their windows.
 # A console is left to Ctrl+C, since closing it gives its programs no time to save.
 function Close-Window([object[]]$Processes) {
-    $owners = @([Preflight.AppWindow]::Of([int[]]@($Processes | ForEach-Object { $_.Id })) | ForEach-Object { $_.ProcessId })
-    foreach ($process in $Processes | Where-Object { $_.Id -in $owners }) {
-        try { if ($process.CloseMainWindow()) { $process.Id } } catch { continue }
-    }
+    $windows = [Preflight.AppWindow]::Of([int[]]@($Processes | ForEach-Object { $_.Id }))
+    $windows | Where-Object { $_.AskToClose() } | ForEach-Object { $_.ProcessId }
 }
 
 # The sender of Ctrl+C has to leave its console, which would end the launcher's scheduled task.
@@ -817,6 +835,17 @@ function Test-KilledByScript([hashtable]$Run, [object]$Process) {
     $Process.ExitCode -eq -1 -and $Process.ParentId -eq $Run.command.Id -and $Run.command.Name -in 'powershell', 'pwsh'
 }
 
+# Rule 1: what has started too early to be the command's successor is a bystander, with all that it starts.
+function Update-Helper([hashtable]$Run) {
+    if (-not $Run.handoverFrom) { $Run.handoverFrom, $Run.helpers = [DateTime]::UtcNow.AddSeconds(-$HandoverSeconds).ToFileTimeUtc(), @{} }
+    foreach ($process in $Run.processes.Values | Sort-Object -Property Created) {
+        $parent = $Run.processes[$process.ParentId]
+        if ($process.Created -lt $Run.handoverFrom -or ($parent -and $Run.helpers[$parent])) {
+            $Run.helpers[$process] = $process.IsBystander = $true
+        }
+    }
+}
+
 # Wait a moment, and note which processes have come and gone. Rule 1: return the exit code if the app has ended.
 function Update-Process([hashtable]$Run) {
     $ended = @($Run.processes.Values | Where-Object { $_.HasEnded() } | Sort-Object -Property Created -Descending)
@@ -844,6 +873,7 @@ function Update-Process([hashtable]$Run) {
         if ($isCommand) { $Run.lastCode = Get-StepCode $Run }
         elseif (-not $Run.needsWindow) { $Run.lastCode = $process.ExitCode }  # such as a server behind a stub
     }
+    if ($Run.hasCommandEnded -and $Run.hadOwnWindow) { Update-Helper $Run }
     $Run.programs = @($Run.processes.Values | Where-Object { -not $_.IsBystander })
     if (-not $Run.programs) { $Run.lastCode }
 }
@@ -874,6 +904,8 @@ function Update-Window([hashtable]$Run) {
         $owner = $Run.processes[$window.ProcessId]
         if (-not $owner.HadWindow) { Write-Log "$($owner.Name) has a window" }
         $owner.HadWindow = $true
+        $Run.windowProgram = $owner.Name
+        $Run.hadOwnWindow = $Run.hadOwnWindow -or ($owner -eq $Run.command -and -not (Test-Script $owner))
         if (-not $Run.windows[$window.Handle]) {
             $Run.windows[$window.Handle] = @{ owner = $owner; opened = $now; ping = $window.Ping(); asked = $now; area = 0 }
         }
@@ -917,18 +949,20 @@ function Update-Background([hashtable]$Run) {
     }
 }
 
-# Keep the largest window on the screen, and bring it to the front while it is new. Once that has worked,
-# it only takes the focus back from the desktop, so that two apps do not fight for it.
+# Bring back the windows that were minimised. A menu may step aside for the program that it has started.
+function Restore-Window([hashtable]$Run) {
+    $parents = @($Run.windows.Values | Where-Object { -not $_.window.IsMinimized } | ForEach-Object { $_.owner.ParentId })
+    foreach ($record in $Run.windows.Values | Where-Object { $_.window.IsMinimized -and $_.area -and -not $_.isHung }) {
+        $record.focusUntil = $null
+        if ($record.owner.Id -notin $parents) { $record.window.RestoreUnlessCovering() }
+    }
+}
+
+# Bring the largest window to the front while it is new. Once that has worked, it only takes the
+# focus back from the desktop, so that two apps do not fight for it.
 function Update-Focus([hashtable]$Run) {
     $main = $Run.windows.Values | Sort-Object -Property { $_.area }, { $_.opened } | Select-Object -Last 1
-    if (-not $main.area -or $main.isHung) { return }
-    if ($main.window.IsMinimized) {
-        $main.focusUntil = $null
-        # A menu may step aside for the program that it has started.
-        $children = @($Run.windows.Values | Where-Object { $_.owner.ParentId -eq $main.owner.Id -and -not $_.window.IsMinimized })
-        if (-not $children) { $main.window.Restore() }
-        return
-    }
+    if (-not $main.area -or $main.isHung -or $main.window.IsMinimized) { return }
     if (-not $main.focusUntil) { $main.focusUntil, $main.hadFocus = ((Get-Clock) + $FocusSeconds), $false }
     if ((Get-Clock) -lt $main.focusUntil -and $main.window.TakeFocus($main.hadFocus)) { $main.hadFocus = $true }
 }
@@ -946,6 +980,8 @@ function Find-Fault([hashtable]$Run) {
     elseif (-not $windows -and $Run.needsWindow -and -not $needNoWindow) {
         $end = if ($Run.hasCommandEnded -and -not $Run.hasLeftWindow) { @{ code = 0 } } else { @{ cause = 'its window closed' } }
         $faults.window = @{ text = 'has no window'; seconds = $WindowSeconds; end = $end }
+        $faults.window.advice = "$($Run.windowProgram) had a window. If it is the exhibit, make it the command for a quicker restart. " +
+            'If it is only a tool, start it without a window'
         $faults.window.waits = $faults.window.isLoading = -not $Run.isPastSplash
     }
     # A window that has never answered, beside one that does, may just show a picture.
@@ -1001,9 +1037,11 @@ function Watch-App([hashtable]$Run) {
         if ($fault = Update-Fault $Run $isPaused) {
             Write-Log "it $($fault.text): closing it"
             if ($fault.wasPaused) { return }  # the operator has closed it
+            if ($fault.advice) { Write-Log $fault.advice }
             return $fault.end
         }
         if ($isPaused) { continue }
+        Restore-Window $Run
         Update-Focus $Run
         if ($Run.missingServer) { Update-Check $Run.missingServer }
         if ($Run.missingServer.hasPassed) {
@@ -1047,6 +1085,7 @@ function Get-FirstStart {
 function Update-Token {
     if ($token = Get-NewToken $Status.token) {
         $Status.token, $Status.changed, $Status.cause = $token, (Get-Clock), $null
+        $Status.forgiven += $Status.crashes
         $Status.crashes = $Status.unhealthyUntil = $Status.endings = $Status.delay = $Status.due = 0
         $null = Get-FirstStart
         Write-Status
@@ -1083,7 +1122,7 @@ function Add-End([hashtable]$End) {
 function Invoke-Request([bool]$Killed, [long]$ExcusedUntil) {
     $Status = @{
         format = 2; request = Read-File 'request'; token = "$(Get-NewToken)"; killed = $Killed; excusedUntil = $ExcusedUntil
-        started = Get-Clock; changed = 0; crashes = 0; unhealthyUntil = 0; endings = 0; delay = 0; due = 0
+        started = Get-Clock; changed = 0; crashes = 0; forgiven = 0; unhealthyUntil = 0; endings = 0; delay = 0; due = 0
     }
     Set-Phase 'waiting'
     while ((Test-File 'settings.json') -and -not (Test-NewRequest)) {
@@ -1302,7 +1341,9 @@ function Get-Fingerprint([string]$SettingsFolder) {
 function Find-Twin {
     if ((Test-File 'settings.json') -or -not ($ours = Get-Fingerprint 'next')) { return }
     foreach ($other in Get-AppName) {
-        if ($ours.Equals((Get-Fingerprint "../$other"))) { return $other }
+        # A build's line ends with its digest. A new app has none before its first swap has ended.
+        $digests = @('build', "../$other/build" | ForEach-Object { (Read-File $_).Trim() -replace '^.* ' } | Where-Object { $_ } | Sort-Object -Unique)
+        if ($ours.Equals((Get-Fingerprint "../$other")) -and $digests.Count -lt 2) { return $other }
     }
 }
 
@@ -1439,37 +1480,42 @@ function Get-Verdict([object]$Status, [long]$Uptime) {
     }
     elseif ($Status.phase -eq 'windowless') { 'starting', 'has no window' }  # release 0.6.0
     elseif ($Status.phase -in 'waiting', 'loading' -and $Status.detail) { 'starting', $Status.detail }
-    elseif ($isYoung) { 'starting', 'does not stay up' }
+    elseif ($Status.phase -in $null, 'waiting') { 'starting', 'waits for its next start' }
+    elseif ($isYoung) { 'starting', "has been up for less than $HealthySeconds s" }
     elseif ($Status.phase -eq 'message-box') { 'healthy', 'keeps showing message boxes' }
     else { 'healthy', $Status.detail }
 }
 
-# Return the app's row of "status", with its "problem".
+# Return the app's row of "status".
 function Get-Report {
     $hasLauncher = Test-Launcher
     $status = if ($hasLauncher) { Read-Status } else { $null }
     if ($status.format -and (Get-NewToken $status.token)) {  # the launcher has not noticed the change yet
         $phase = $status.phase -replace 'unhealthy', 'faulty'
-        $status = @{ phase = $phase; detail = $status.detail; started = $status.started }
+        $status = @{ phase = $phase; detail = $status.detail; started = $status.started; forgiven = $status.forgiven + $status.crashes }
     }
     $uptime = if ($status.phase -notin $null, 'waiting') { (Get-Clock) - $status.started } else { $null }
-    $state, $problem = $(
-        if (Test-File 'stopped') { 'stopped' }
-        elseif (-not $hasLauncher) { 'not-running' }
-        elseif (Test-File 'log/paused') { 'paused' }
-        elseif (Test-Held) { 'updating' }
+    $isDeclared = (Read-File 'stopped') -eq 'declared'
+    $state, $reason = $(
+        if ($isDeclared) { 'stopped', 'as the playbook says' }
+        elseif (Test-File 'stopped') { 'stopped', "by hand: start it with 'preflight-app start $Name'" }
+        elseif (-not $hasLauncher) { 'not-running', (Get-WhyNotRunning) }
+        elseif (Test-File 'log/paused') { 'paused', "until the next sign-in, or until 'preflight-app resume'" }
+        elseif (Test-Held) { 'updating', 'closed while its files are swapped' }
         else { Get-Verdict $status $uptime }
     )
     $build = (Read-File 'build').Trim()
     [ordered]@{
         name = $Name
         state = $state
+        reason = if ($reason) { Format-Line $reason 400 } else { $null }
+        is_declared = $isDeclared
         build = if ($build) { $build } else { $null }
         uptime_s = $uptime
         crashes = [int]$status.crashes
+        forgiven_crashes = [int]$status.forgiven
         last_crash_s_ago = if ($status.crashes) { (Get-Clock) - $status.crashed } else { $null }
         last_crash_cause = $status.cause
-        problem = $problem
     }
 }
 
@@ -1490,10 +1536,10 @@ function Exit-Unhealthy([string]$Problem) {
     throw "${reason}: see $LogFile"
 }
 
-function Exit-NotRunning {
+function Get-WhyNotRunning {
     try { $isSignedIn = Test-SignedIn } catch { $isSignedIn = $false }  # only an administrator may ask
-    if ($isSignedIn -or (Test-File 'log/failure')) { throw "$Name is not running: $(Get-LauncherProblem)" }
-    throw "$Name is not running: sign its account in, or run 'preflight-app start $Name'"
+    if ($isSignedIn -or (Test-File 'log/failure')) { Get-LauncherProblem }
+    else { "sign its account in, or run 'preflight-app start $Name'" }
 }
 
 function Test-Health {
@@ -1501,28 +1547,31 @@ function Test-Health {
     $deadline = (Get-Clock) + $PatienceSeconds
     while (-not ($obstacle = Get-Obstacle)) {
         $report, $isLate = (Get-Report), ((Get-Clock) -ge $deadline)
-        if ($report.state -eq 'healthy' -and -not $report.problem) { return "$Name has been running for $($report.uptime_s) s" }
-        if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) { Exit-NotRunning }
-        if ($report.state -eq 'unhealthy' -or $isLate) { Exit-Unhealthy $report.problem }
+        if ($report.state -eq 'healthy' -and -not $report.reason) { return "$Name has been running for $($report.uptime_s) s" }
+        if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) { throw "$Name is not running: $($report.reason)" }
+        if ($isLate -and $report.reason -match '^(waits for its next|has been up)') { Exit-Unhealthy 'does not stay up' }
+        if ($report.state -eq 'unhealthy' -or $isLate) { Exit-Unhealthy $report.reason }
         Start-Sleep -Seconds 1
     }
     throw "$Name is $obstacle"
 }
 
 function Format-StatusTable([object[]]$Reports) {
-    $rows = @(, @('APP', 'STATE', 'UPTIME', 'CRASHES', 'BUILD'))
+    $rows = @(, @('APP', 'STATE', 'UPTIME', 'CRASHES', 'BUILD', 'REASON'))
     foreach ($report in $Reports) {
         $uptime = if ($null -ne $report.uptime_s) { Format-Duration $report.uptime_s } else { '-' }
         $last = if ($report.crashes) { ", last $(Format-Duration $report.last_crash_s_ago) ago" } else { '' }
         $build = if ($report.build) { $report.build } else { '-' }
-        $rows += , @($report.name, $report.state, $uptime, "$($report.crashes)$last", $build)
+        $forgiven = if ($report.forgiven_crashes) { ", and $($report.forgiven_crashes) before a change" } else { '' }
+        $reason = if ($report.reason) { $report.reason } else { '-' }
+        $rows += , @($report.name, $report.state, $uptime, "$($report.crashes)$last$forgiven", $build, $reason)
     }
     $format = ''
-    foreach ($column in 0, 1, 2, 3) {
+    foreach ($column in 0..4) {
         $width = ($rows | ForEach-Object { $_[$column].Length } | Measure-Object -Maximum).Maximum
         $format += "{$column,-$width}  "
     }
-    foreach ($row in $rows) { "$format{4}" -f [object[]]$row }
+    foreach ($row in $rows) { "$format{5}" -f [object[]]$row }
 }
 
 # The settings of another account's app cannot be seen.
@@ -1530,7 +1579,6 @@ function Format-Status([bool]$AsJson) {
     $reports = @(Invoke-ForApp @(Get-AppName) {
         if ((Test-File 'settings.json') -or (Test-File 'next/settings.json')) { Get-Report }
     })
-    $reports | ForEach-Object { $_.Remove('problem') }
     if ($AsJson) {
         $json = @($reports | ForEach-Object { ConvertTo-Json -InputObject $_ -Compress }) -join ','
         $escape = { '\u{0:x4}' -f [int]$args[0].Value[0] }  # whatever the code page

@@ -179,7 +179,7 @@ async def inspect_folder(
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
     # This comes before an apply too, so that as an error it stops the change.
-    saved = await plan_saving(found, found.plan, "would move" if ctx.dry_run else "move", ctx)
+    saved = await plan_saving(found, found.plan, ctx)
     if goal.delete:
         for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
             ctx.warn(warning)
@@ -203,11 +203,13 @@ async def inspect_folder(
     return found._replace(saved=saved)
 
 
-async def plan_saving(now: Comparison, plan: SyncPlan, verb: str, ctx: TaskContext) -> SavedFiles:
+async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> SavedFiles:
     """Make ``plan`` save what it must of the folder as it is ``now``. Warns of an app's edits."""
     edits = await now.edits_at_risk(plan.steps, ctx) if now.goal.app else []
     saved = await plan_savings(now.goal, now.dest, plan, edits, ctx)
     if edits:
+        is_stopped = ctx.dry_run or ctx.warning_gate.policy.is_error(Warn.APP_EDITS_SAVED)
+        verb = "would move" if is_stopped else "move"
         ctx.warn(saving_warning(verb, edits, saved.root, replaces=bool(saved.older_copies)))
     return saved
 

@@ -73,11 +73,13 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                     if staged.sent_bytes:
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
-            saved = await plan_saving(now, found.plan, "move", ctx)
+            saved = await plan_saving(now, found.plan, ctx)
+            if error := ctx.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+                raise error  # nothing is swapped yet, so the old build starts again with its data
         elif goal.backup or goal.set_aside:
             # Somebody may have copied a file to the name of a new one during the upload.
             dest = await scan_dest(goal, ctx) if goal.backup and found.plan.files else found.dest
-            saved = await plan_saving(found._replace(dest=dest), found.plan, "move", ctx)
+            saved = await plan_saving(found._replace(dest=dest), found.plan, ctx)
         await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 

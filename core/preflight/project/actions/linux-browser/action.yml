@@ -160,15 +160,25 @@ tasks:
           start='{"policies": {
             "OverrideFirstRunPage": "", "OverridePostUpdatePage": "", "DontCheckDefaultBrowser": true,
             "DisableTelemetry": true, "SkipTermsOfUse": true, "UserMessaging": {"SkipOnboarding": true}'
-          autoplay='"Permissions": {"Autoplay": {"Default": "allow-audio-video"}}'
-          # Releases before 0.7.0 wrote the file without autoplay. Any other content is the user's.
+          with_autoplay=$(printf '%s,\n  %s' "$start" '"Permissions": {"Autoplay": {"Default": "allow-audio-video"}}')
+          # Earlier releases wrote the file with fewer policies. Any other content is the user's.
           outdated() {
-            [ ! -L $policies ] && [ "$(cat $policies)" = "$(printf '%s\n}}' "$start")" ] || return 1
-            [ "$mode" = apply ] || { echo "$policies would let films with sound play"; exit 1; }
+            [ ! -L $policies ] || return 1
+            case $(cat $policies) in "$(printf '%s\n}}' "$start")" | "$(printf '%s\n}}' "$with_autoplay")") ;; *) return 1 ;; esac
+            [ "$mode" = apply ] || { echo "$policies would get the newer policies"; exit 1; }
           }
-          case $BROWSER in *firefox*)
-            if missing $policies || outdated; then write $policies "$(printf '%s,\n  %s\n}}' "$start" "$autoplay")"; fi
+          case $BROWSER in
+            *firefox*)
+              folders=
+              if missing $policies || outdated; then write $policies "$(printf '%s,\n  "TranslateEnabled": false\n}}' "$with_autoplay")"; fi ;;
+            *edge*) folders=/etc/opt/edge ;;
+            *chrome*) folders=/etc/opt/chrome ;;
+            *) folders='/etc/chromium /etc/chromium-browser' ;; # Ubuntu's snap reads the second
           esac
+          for folder in $folders; do
+            file=$folder/policies/managed/preflight.json
+            if missing $file; then write $file '{"TranslateEnabled": false}'; fi
+          done
 
           schemas=/usr/share/glib-2.0/schemas
           [ -e $schemas/org.gnome.shell.gschema.xml ] || exit 0

@@ -31,6 +31,11 @@ tasks:
         else 'C:/Program Files/Google/Chrome/Application/chrome.exe' if browser == 'chrome'
         else browser }}
 
+  - name: Never offer to translate the page
+    registry:
+      path: HKLM:\SOFTWARE\Policies\{{ 'Microsoft\\Edge' if 'edge' in browser | lower else 'Google\\Chrome' if 'google' in browser | lower or browser == 'chrome' else 'Chromium' }}
+      values: {TranslateEnabled: 0}
+
   - name: Write the browser settings
     file:
       dest: '{{ folder }}\browser.json'

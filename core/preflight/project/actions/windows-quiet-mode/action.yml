@@ -19,6 +19,7 @@ tasks:
     service: {name: WerSvc, state: disabled}
 
   - name: Set the policies of the machine
+    when: "{{ 'EnableFeeds' not in item.values or facts.os.name != 'Windows 11' }}"  # which has no such feed
     for_each:
       - path: SOFTWARE\Policies\Microsoft\Windows\CurrentVersion\PushNotifications
         wanted: "{{ disable_notifications }}"
