@@ -13,7 +13,6 @@ from functools import cache, partial
 from pathlib import Path
 
 import msgspec
-from PIL import Image
 
 from preflight.engine.queries import read_action
 from preflight.errors import Problem
@@ -53,6 +52,7 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.home.validation import Finding, Report
 from preflight_tui.console.interface import Options
+from preflight_tui.demo.exhibits import draw_black, draw_exhibits
 from screenshots.fleet_scenes import LOG, NOW, ago, fleet, log_of
 
 _GROUPS = {"lobby": 3, "gallery": 6, "cinema": 2, "shop": 2, "signage": 4}
@@ -246,26 +246,24 @@ def _extras(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Ex
 
 @cache
 def _gallery(scene: str) -> Gallery:
-    """Return a scene's screens: slides with a title bar and three tiles, and a black one."""
+    """Return a scene's screens: the demo's exhibits, or black on an unhealthy machine."""
     gallery = Gallery(Path(tempfile.mkdtemp(prefix="preflight-scene-")))
     atexit.register(shutil.rmtree, gallery.folder, ignore_errors=True)
-    colours = itertools.cycle(("#d9822b", "#3d9970", "#8e6bbf", "#2b7bb9"))
+    exhibits = draw_exhibits()
+    others = itertools.cycle(exhibits.values())
     targets = HOME_SCENES[scene]().targets
     if not any(each.apps for each in targets):
         return gallery
     for status in targets[:_MAX_PICTURES]:
         blank = "#000000" if status.verdict == "unhealthy" else ""
-        image, png = Image.new("RGB", (320, 180), blank or "#f4efe6"), io.BytesIO()
-        if not blank:
-            image.paste("#1f3a5f", (0, 0, 320, 45))
-            for left in (20, 120, 220):
-                image.paste(next(colours), (left, 68, left + 80, 158))
+        image = draw_black() if blank else exhibits.get(status.host.name) or next(others)
+        png = io.BytesIO()
         image.save(png, "PNG")
         shot = Screenshot(
             target=status.host.name,
             taken_at=ago(4),
-            width=320,
-            height=180,
+            width=image.width,
+            height=image.height,
             flat_colour=blank,
             error=status.sighting.error,
         )

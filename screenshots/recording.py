@@ -20,6 +20,7 @@ from textual.strip import Strip
 
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.interface import Options
+from screenshots.home_scenes import FixedHome
 from screenshots.raster import draw_screen
 from tests.tui.harness import open_app
 
@@ -27,7 +28,8 @@ SIZE = (132, 37)
 FOLDER = Path(__file__).absolute().parent
 MAX_SECONDS, MAX_BYTES = 30, 1_500_000
 _TEXT_COLOURS = 96
-_OPENING_S = 2.0
+HOME_PICTURE, HOME_KEYS = "home.svg", "down down down"
+"""It shows a fixed scene, because the demo has no offline machine, and only one account."""
 
 
 class Stop(NamedTuple):
@@ -44,7 +46,14 @@ class Stop(NamedTuple):
 
 
 STOPS = (
-    Stop("", ("Each row is a kiosk", "MB/s"), 1.6, "run.svg", frames=4),
+    Stop("", ("A new exhibit is rolling out", "lobby-1"), 1.5),
+    Stop("", ("so the rollout stopped", "unhealthy"), 2.5, "wall.png"),
+    Stop("escape", ("9 shows where", "7 not started"), 1),
+    Stop("9", ("One screen went black", "was blank"), 2, "waves.svg"),
+    Stop("H", ("the museum opens",)),
+    Stop("2 G", ("A applies it",)),
+    Stop("A", ("Apply to 24",)),
+    Stop("y", ("Each row is a kiosk", "MB/s"), 1.6, "run.svg", frames=4),
     Stop("", ("Each row is a kiosk",), 1.2, frames=3),
     Stop("", ("23 of 24 finished",), 0.8),
     Stop("g >", ("output arrives live", "of 900"), 1.6, "output.svg", frames=4),
@@ -59,8 +68,9 @@ STOPS = (
     Stop("K", ("target process", "no survivor found"), 2, "cancelling.svg"),
     Stop("escape", ("on the kiosk is gone",)),
     Stop("G", ("no projector answers",), 0, "run-failures.svg"),
-    Stop("H", ("v shows the screens", "1 unhealthy")),
+    Stop("H 1", ("v shows the screens", "2 unhealthy"), 1.2),
     Stop("v", ("ocean-2 is black",), 1),
+    Stop("right", ("ocean-2 Player",)),
     Stop("m", ("Read a log", "on ocean-2"), 1.2),
     Stop("l", ("ocean-2",)),
     Stop("enter", ("out of video memory",), 1.8),
@@ -68,19 +78,11 @@ STOPS = (
     Stop("m r", ("Restart it on ocean-2",)),
     Stop("y", ("ocean-2 is healthy again",)),
     Stop("escape", ("Player 1.5 fixes the cause",)),
-    Stop("2 g down", ("Install player 1.5",)),
-    Stop("A", ("Apply",)),
-    Stop("y", ("FINISHED",)),
-    Stop("H", ("A new exhibit is ready",)),
-    Stop("2 g", ("V reviews", "Show the dinosaurs"), 1),
-    Stop("V", ("a selects all", "caption.txt")),
+    Stop("2 g down", ("V reviews", "Install player 1.5")),
+    Stop("V", ("a selects all", "player.build")),
     Stop("a", ("[x]",), 1.6, "review.svg"),
     Stop("A", ("Apply them",)),
-    Stop("y", ("9 shows where", "7 not started"), 1.3),
-    Stop("9", ("One screen went black", "was blank"), 2, "waves.svg"),
-    Stop("H 1", ("v shows the screens", "1 unhealthy")),
-    Stop("g", ("v shows the screens", "playing films"), 1.3, "home.svg"),
-    Stop("v", ("That was the tour", "blank"), 1.5, "wall.png"),
+    Stop("y", ("That was the tour",), 1.3),
 )
 
 
@@ -101,14 +103,18 @@ async def record() -> list[tuple[Image.Image, float]]:
             if stop.picture.endswith(".png"):
                 draw_screen(ui.pilot.strips(), SIZE).save(FOLDER / stop.picture, optimize=True)
             elif stop.picture:
-                svg = ui.app.export_screenshot(title="preflight-tui", simplify=True)
-                (FOLDER / stop.picture).write_text(svg, encoding="utf-8")
-        ui.app.tip = None  # the recording opens with the wall, before the tour
-        await ui.press("escape", "v")
-        await ui.until(lambda: "Screens" in ui.text and "capturing" not in ui.text)
-        opening = ui.pilot.strips(), _OPENING_S
-    screens, durations = zip(opening, *frames, strict=True)
+                _save_svg(ui.app, stop.picture)
+    async with open_app(FixedHome("fleet-24", Options(theme="preflight-dark")), SIZE) as ui:
+        await ui.press(*HOME_KEYS.split())
+        await ui.sees("offline", "by admin", "▀")
+        _save_svg(ui.app, HOME_PICTURE)
+    screens, durations = zip(*frames, strict=True)
     return list(zip(_draw(screens), durations, strict=True))
+
+
+def _save_svg(app: ConsoleApp, name: str) -> None:
+    svg = app.export_screenshot(title="preflight-tui", simplify=True)
+    (FOLDER / name).write_text(svg, encoding="utf-8")
 
 
 def _draw(screens: Sequence[list[Strip]]) -> list[Image.Image]:

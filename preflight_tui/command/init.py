@@ -31,7 +31,7 @@ project: {name}
 vars:
   greeting: Welcome
   home: "{{{{ env.USERPROFILE if facts.os.family == 'windows' else env.HOME }}}}"
-  folder: "{{{{ vars.home }}}}/example-kiosk"
+  content_folder: "{{{{ vars.home }}}}/example-kiosk"
 
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
@@ -57,9 +57,10 @@ inventory:
   hosts:
     - name: this-machine
       transport: local
+      placeholder: true  # it counts only until you add another machine
       groups: [kiosks]
       vars:
-        folder: {folder}
+        content_folder: {folder}
     # Add your own machines with n in the console, or here; see `preflight help inventory`.
     # - name: lobby
     #   address: 192.0.2.10
@@ -71,16 +72,17 @@ inventory:
 _PLAYBOOK = """\
 # yaml-language-server: $schema=schemas/playbook.json
 name: Set up the kiosks
+targets: all  # which is this computer, until you add a machine
 
 tasks:
   - name: Create the content folder
     directory:
-      path: "{{ vars.folder }}"
+      path: "{{ vars.content_folder }}"
 
   - name: Write the welcome text
     tags: [content]
     file:
-      dest: "{{ vars.folder }}/welcome.txt"
+      dest: "{{ vars.content_folder }}/welcome.txt"
       content: |
         {{ vars.greeting }} to {{ target.name }}
 """

@@ -243,7 +243,7 @@ def _leading_option_error(argv: list[str], prog: str) -> str:
 def top_parser(prog: str) -> Parser:
     """Build the top-level parser, whose help lists the commands."""
     parser = build_parser(ROOT, prog)
-    hint = "" if prog == "preflight" else _DEFAULT_HINT
+    hint = "\npreflight-tui opens the console." if prog == "preflight" else _DEFAULT_HINT
     parser.epilog = f"{parser.epilog}{hint}\n{EXIT_CODES}"
     parser.add_argument("--no-ui", action="store_true", help="print text; do not open the console")
     add_console_flags(parser)

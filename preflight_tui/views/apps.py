@@ -58,7 +58,9 @@ def app_cell(status: TargetStatus, *, with_name: bool = True) -> Part:
     if answer is None or (app := answer.main_app) is None:
         return "", ""
     is_current = status.has_current_apps
-    words = [app.name if with_name or not app.build else "", one_line(app.build or "")]
+    build = one_line(app.build or "")
+    needs_name = not build or (with_name and not build.startswith(app.name))
+    words = [app.name if needs_name else "", build]
     doubt = "?" if app.build and not is_current and status.reachable else ""
     others = f" +{len(answer.apps) - 1}" if len(answer.apps) > 1 else ""
     return " ".join(filter(None, words)) + doubt + others, "" if is_current else "muted"

@@ -263,3 +263,30 @@ def _exit_status(event: PluginStopped) -> str:
 def covers(path: str, target: str, task: str) -> bool:
     """Return whether ``path`` selects this task, its action, its target or the whole run."""
     return path in ("", target) or f"{target}/{task}/".startswith(f"{path}/")
+
+
+CancelStep = CancelRequested | CancelSent | PluginCleanup | TargetOpCancelled | CancelFinished
+
+
+def describe_step(event: CancelStep) -> str:
+    """Word one step of a cancel, for the text output and the console's log."""
+    match event:
+        case CancelRequested():
+            verb = "kill" if event.kill else "cancel"
+            return f"{verb} requested by {event.by} for {event.path or 'the run'}"
+        case CancelSent():
+            via = ", by SIGTERM: its pipe is full" if event.out_of_band else ""
+            grace = f"{event.grace_ms / 1000:g} s grace period"
+            request = f"{event.method} id {event.request_id}"
+            return f"cancel sent to {event.plugin} for {request}, {grace}{via}"
+        case PluginCleanup():
+            return cleanup_text(event)
+        case TargetOpCancelled():
+            outcome = f"stopped on the target by {event.how}"
+            if event.how == UNCONFIRMED:
+                outcome = "may still run on the target, which is not responding"
+            pid = f", pid {event.pid}" if event.pid else ""
+            return f"{event.op} {outcome}{pid}, {event.elapsed_ms:.0f} ms{survivors_text(event)}"
+        case CancelFinished():
+            outcome = event.outcome.replace("_", " ")
+            return f"cancel of {event.path or 'the run'}: {outcome} after {event.elapsed_ms:.0f} ms"

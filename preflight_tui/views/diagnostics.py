@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from urllib.parse import quote
 
 from preflight.events import Diagnostic
 from preflight.warnings import named_text
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
+from preflight_tui.views.warnings import around_name
 
 _MAX_ERRORS = 5  # the record has all of them
 _DIGITS = re.compile("[0-9]+")
@@ -56,9 +56,7 @@ def group_similar(diagnostics: Iterable[Diagnostic]) -> list[list[Diagnostic]]:
 
 def group_key(diagnostic: Diagnostic) -> tuple[str, str]:
     """Return a diagnostic's level and its text without target name and numbers."""
-    text = diagnostic.summary
-    for name in {diagnostic.target, quote(diagnostic.target)} - {""}:
-        text = text.replace(name, "")
+    text = "".join(around_name(diagnostic.target, diagnostic.summary))
     return diagnostic.level, _DIGITS.sub("", text)
 
 

@@ -43,7 +43,7 @@ from preflight.events import (
     status_word,
 )
 from preflight.warnings import named_text
-from preflight_tui.views.cancels import cleanup_text, pid_if_running, survivors_text
+from preflight_tui.views.cancels import describe_step
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.console_advice import event_for_console
@@ -117,14 +117,13 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
         case (
             CancelRequested()
             | CancelSent()
-            | PluginCancelReceived()
             | PluginCleanup()
             | TargetOpCancelled()
+            | CancelFinished()
         ):
-            return [LogRow(ts, "cancel", _cancel_text(event))]
-        case CancelFinished():
-            duration = format_duration(event.elapsed_ms / 1000)
-            return [LogRow(ts, "cancel", f"{event.outcome.replace('_', ' ')} in {duration}")]
+            return [LogRow(ts, "cancel", describe_step(event))]
+        case PluginCancelReceived():
+            return [LogRow(ts, "cancel", f"{event.plugin} cancels its {event.op}")]
         case ItemFinished():
             status = status_word(event.status, dry_run=dry_run)
             label = event.label or f"item {event.index}"
@@ -207,26 +206,6 @@ def _without_quote(error: str, output: TaskOutput) -> str:
         if error.startswith(quote) and (ending := _ENDING.fullmatch(error, len(quote))):
             return "".join(ending.groups())
     return error
-
-
-def _cancel_text(
-    event: CancelRequested | CancelSent | PluginCancelReceived | PluginCleanup | TargetOpCancelled,
-) -> str:
-    match event:
-        case CancelRequested():
-            return f"{'kill ' if event.kill else ''}requested by {event.by}"
-        case CancelSent():
-            channel = " (SIGTERM, its pipe is full)" if event.out_of_band else ""
-            grace = format_duration(event.grace_ms / 1000)
-            return f"sent to {event.plugin}{channel}, {grace} to respond"
-        case PluginCancelReceived():
-            return f"{event.plugin} cancels its {event.op}"
-        case PluginCleanup():
-            return cleanup_text(event)
-        case TargetOpCancelled():
-            duration = format_duration(event.elapsed_ms / 1000)
-            subject = f"{event.op}{pid_if_running(event)}"
-            return f"{subject}: {event.how} in {duration}{survivors_text(event)}"
 
 
 class Record(Protocol):

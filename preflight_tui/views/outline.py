@@ -12,6 +12,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from preflight_tui.views.grid import Grid
+from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import State
 from preflight_tui.views.task_keys import builtin_action_of, enclosing_actions
 
@@ -144,6 +145,13 @@ class Outline:
         """Return a task's name on one target. That of a step begins with its action's."""
         name, branch = self._grid.name_on(row, column), self.builtin_at(column)
         return f"{self._grid.action_on(row, branch.action)}: {name}" if branch else name
+
+    def cell_name(self, columns: range) -> str:
+        """Return the name of a cell's task or folded action, for all targets."""
+        folded = (each for each in self.lines if each.is_folded and each.columns == columns)
+        if (branch := next(folded, None)) is not None:
+            return plain(self._grid.actions[branch.action].name)
+        return self._grid.columns[columns.start].name
 
     def title(self, row: int, column: int) -> str:
         """Return a task's number and name."""

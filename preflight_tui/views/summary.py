@@ -25,8 +25,8 @@ _MAX_PADDING = 24  # maximum padding when names are not abbreviated
 _MAX_FAILURES = 10  # in the exit summary
 
 
-class Problem(NamedTuple):
-    """A problem shared by ``rows``, with its first cell and its display line."""
+class ProblemRow(NamedTuple):
+    """A line of the summary: one cause that ``rows`` share, with its first cell in the grid."""
 
     row: int
     column: int
@@ -67,20 +67,20 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     return lines
 
 
-def find_problems(store: Store, width: int = 0) -> list[Problem]:
+def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:
     """Return the failed, unreachable and unapproved tasks, grouping similar ones.
 
     With a ``width``, target and task names get at most 30% each, leaving space for the reason.
     Without one, names are not abbreviated.
     """
     found = [
-        Problem(number, column, symbol, reason, [], [])
+        ProblemRow(number, column, symbol, reason, [], [])
         for number in range(len(store.grid.rows))
         for column, symbol, reason in _target_problems(store, number)
     ]
     failures = [(store.grid.rows[each.row].target, each.reason) for each in found]
     causes = group_failures(failures, store.differences.own_names)
-    groups: dict[tuple[int, Part, int], Problem] = {}
+    groups: dict[tuple[int, Part, int], ProblemRow] = {}
     for each, cause in zip(found, causes, strict=True):
         groups.setdefault((each.column, each.symbol, cause), each).rows.append(each.row)
     problems, available = list(groups.values()), width * 3 // 10 or _UNLIMITED
@@ -133,7 +133,7 @@ def _target_list(store: Store, rows: list[int], available: int) -> str:
     return f"{len(rows)} machines"
 
 
-def _task_label(store: Store, problem: Problem) -> str:
+def _task_label(store: Store, problem: ProblemRow) -> str:
     if problem.column < 0:
         row = store.grid.rows[problem.row]
         if problem.reason == row.health_problem:

@@ -15,6 +15,7 @@ from preflight_tui.views.variants import Comparison, Fact, Variant, split_path
 from preflight_tui.views.wording import join_names, pluralize
 
 _EDIT_STYLES = {"+": "ok", "-": "error"}
+_NOT_COMPARED = "hidden content is not compared"
 _PLACE_CHARS = 20
 _MIN_CHARS = 34
 _NEARBY = 8  # facts with which a long one is compared, to cut it where it differs
@@ -38,6 +39,8 @@ def sample_note(comparison: Comparison) -> str:
     first, *rest = comparison.usual.machines
     if comparison.most_differ:
         return f"on {plain(first)}; {own_values_note(comparison)}"
+    if comparison.has_hidden and rest:
+        return f"on {plain(join_names([first, *rest], 1))}; {_NOT_COMPARED}"
     if not comparison.is_exact:
         return (
             f"on {plain(first)}; {f'{len(rest)} more' if comparison.others else 'the rest'} alike"
@@ -47,6 +50,8 @@ def sample_note(comparison: Comparison) -> str:
 
 def own_values_note(comparison: Comparison) -> str:
     """Say that most machines differ, and whether there is anything to look at."""
+    if not comparison.exceptions and comparison.has_hidden:
+        return _NOT_COMPARED
     if not comparison.exceptions:
         who = "each has its" if comparison.all_differ else "most have their"
         return f"{who} own values, none stands out"

@@ -105,6 +105,8 @@ class Comparison(NamedTuple):
     """Whether the facts of the usual variant are the same to the letter on all its machines."""
     has_many_places: bool = False
     """Whether a fact needs its path or step to be understood."""
+    has_hidden: bool = False
+    """Whether some content is hidden, and so was not compared."""
 
     @property
     def all_differ(self) -> bool:
@@ -179,6 +181,7 @@ class Comparer:
             sorted(others, key=lambda each: _urgency(each, norm)),
             is_exact=all(facts[machine] == facts[first] for machine in usual.machines),
             has_many_places=any(len({(f.step, f.path) for f in own}) > 1 for own in facts.values()),
+            has_hidden=any(fact.text == _HIDDEN for fact in facts[first]),
         )
 
 
@@ -292,7 +295,9 @@ def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
         is_output = is_apply and group.is_output
         repeats_details = group.is_command and "script:" in details
         message = "" if is_output or repeats_details else group.message
-        notes.insert(0, outlook.intent or message or "runs")
+        summary = outlook.intent or message
+        is_cut = details and "…" in summary  # at another word on each machine
+        notes.insert(0, "runs" if is_cut or not summary else summary)
     yield from (Fact("note", step, "", note) for note in notes)
 
 

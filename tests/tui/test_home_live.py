@@ -101,7 +101,7 @@ async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatc
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await ui.press("space", "r")
         await ui.sees("1 app down", "player has crashed 3 times", "out of video memory")
-        await ui.sees("live on 1 of 24")
+        await ui.sees("LIVE on 1 of 24")
     stored = [path for path in Path(".preflight").rglob("*") if path.is_file()]
     assert not any(b"video memory" in path.read_bytes() for path in stored)
 
@@ -158,6 +158,33 @@ async def test_a_round_leaves_alone_a_target_that_is_in_a_run():
     assert commands == [["facts", "--for-menu", "-t", "lobby-3"]]
 
 
+async def test_a_round_logs_in_once_to_each_machine(monkeypatch):
+    async def due_checks(_home, names, **_options):
+        return {"site.yml": list(names), "films.yml": [n for n in names if n == "lobby-1"]}
+
+    monkeypatch.setattr("preflight_tui.console.home.live.due_checks", due_checks)
+    async with open_app(FixedHome("fleet-24", Options())) as ui:
+        live, rounds = Live(ui.app.home), []
+
+        async def run_command(argv, *_, asks_for_sudo=False):
+            job = argv[1] if argv[0] == "health" else "apps"
+            rounds[-1] += [(name, job) for name in argv[argv.index("-t") + 1].split(",")]
+            return ChildExit(0, "")
+
+        live._commands.run_command = run_command
+        live.start({"lobby-1", "lobby-3"})
+        for number in range(3):
+            rounds.append([])
+            live.clock = lambda number=number: 10_000.0 * number
+            live.tick()
+            await ui.until(lambda: not live.is_busy)
+    assert [sorted(logins) for logins in rounds] == [
+        [("lobby-1", "apps"), ("lobby-3", "apps")],
+        [("lobby-1", "site.yml"), ("lobby-3", "site.yml")],
+        [("lobby-1", "films.yml"), ("lobby-3", "apps")],
+    ]
+
+
 def break_down(home, name, reason, verdict="unhealthy"):
     health = {"site.yml": Health(verdict, reason, ago(0), "1", "site.yml")}
     home.overview.targets = [
@@ -169,13 +196,13 @@ def break_down(home, name, reason, verdict="unhealthy"):
     home.redraw()
 
 
-async def test_a_new_problem_rises_around_the_row_under_the_cursor():
+async def test_a_new_problem_rises_and_the_cursor_stays_with_its_machine():
     async with open_app(FixedHome("fleet-24", Options())) as ui:
         home, screen = ui.app.home, ui.app.screen
         await ui.press("down", "down", "down")
-        before = screen.selected, screen.list_pane.selected
+        before, line = screen.selected, screen.list_pane.selected
         break_down(home, "cinema-4", "dark")
-        assert (screen.selected, screen.list_pane.selected) == before
+        assert (screen.selected, screen.list_pane.selected) == (before, line + 1)
         assert "cinema-4" in [status.host.name for status in home.listed_targets()[:2]]
 
 

@@ -33,7 +33,7 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
             terminal.sees(*stop.texts)
             assert not re.search(r"\d warning|warning:", terminal.text)
             assert str(tmp_path) not in terminal.text
-        terminal.keys("Escape")
+        terminal.keys("H", "1")
         terminal.sees("Machines (24)")
         terminal.lacks("Tour 3/3")
         terminal.keys("q")

@@ -49,7 +49,6 @@ from preflight.events import (
     WaveChanged,
     status_word,
 )
-from preflight.interfaces.target import UNCONFIRMED
 from preflight_tui.command.shared.action_totals import ActionTotal, ActionTotals
 from preflight_tui.command.shared.activity import Activity
 from preflight_tui.command.shared.colours import paint
@@ -493,34 +492,16 @@ class TextView:
                 self._write_event(
                     event, f"plugin {event.plugin} {event.how}: pid {event.pid}, {exit_status}"
                 )
-            case CancelRequested():
-                verb = "kill" if event.kill else "cancel"
-                self._write_event(
-                    event, f"{verb} requested by {event.by} for {event.path or 'the run'}"
-                )
-            case CancelSent():
-                via = ", by SIGTERM: its pipe is full" if event.out_of_band else ""
-                grace = f"{event.grace_ms / 1000:g} s grace period"
-                message = f"cancel sent to {event.plugin} for {event.method} id {event.request_id}"
-                self._write_event(event, f"{message}, {grace}{via}")
-            case PluginCleanup():
-                from preflight_tui.views.cancels import cleanup_text  # slow import
+            case (
+                CancelRequested()
+                | CancelSent()
+                | PluginCleanup()
+                | TargetOpCancelled()
+                | CancelFinished()
+            ):
+                from preflight_tui.views.cancels import describe_step  # slow import
 
-                self._write_event(event, cleanup_text(event))
-            case TargetOpCancelled():
-                from preflight_tui.views.cancels import survivors_text  # slow import
-
-                outcome = f"stopped on the target by {event.how}"
-                if event.how == UNCONFIRMED:
-                    outcome = "may still run on the target, which is not responding"
-                message = f"{event.op} {outcome}"
-                if event.pid:
-                    message += f", pid {event.pid}"
-                survivors = survivors_text(event)
-                self._write_event(event, f"{message}, {event.elapsed_ms:.0f} ms{survivors}")
-            case CancelFinished():
-                message = f"cancel of {event.path or 'the run'}: {event.outcome.replace('_', ' ')}"
-                self._write_event(event, f"{message} after {event.elapsed_ms:.0f} ms")
+                self._write_event(event, describe_step(event))
             case Diagnostic():
                 self._write_event(event, f"{event.level}: ", event.summary)
                 self._write_detail(event.detail)

@@ -114,10 +114,11 @@ class HomeScreen(BaseScreen):
         notes = [Item([(f"◔ {text}…", "checking")]) for text in home.jobs.activities.values()]
         if home.overview.lacks_results:
             notes.append(Item([("◔ reading past runs…", "checking")]))
+        runs = home.overview.runs  # health checks show as a job, if home has started them
         if waiting := next(iter(home.overview.waiting.values()), None):
             text = f" A rollout {describe_wait(waiting)}: {self.key('home.last_run')} opens it "
             notes.append(Item([(text, "hit-now")]))
-        elif live := sum(known.is_live for known in home.overview.runs):
+        elif live := sum(is_live and not run.started.health_only for run, is_live in runs):
             notes.append(Item([(f"◕ {pluralize(live, 'live run')}", "applying")], 1))
         if home.overview.targets and home.overview.exists and not home.jobs.activities:
             notes += [home.live.note()] if home.live.names or self.TAB == "targets" else []

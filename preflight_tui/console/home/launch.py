@@ -179,6 +179,10 @@ def _start(
     if verb != "apply":
         app.start_run(command)
         return
+    if errors := home.reports.get(playbook, Report()).errors:
+        problem = f"{home.playbook_label(playbook)} has {pluralize(len(errors), 'error')}"
+        app.notify(f"{problem}: {one_line(errors[0].message)}", severity="error")
+        return
     line = shlex.join(["preflight", *command])
     named = ["apply", path, *home.target_args(names, by_name=True), *flags]
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()

@@ -2,16 +2,18 @@
 
 The first refresh is a job like any other: it is announced, and may ask for passwords. The later
 ones are rounds, as on the wall (:mod:`.wall_schedule`). They never prompt, and leave alone a target
-that is in a run or has refused its login. Each asks for the apps, which also shows who answers,
-and then runs the health checks, which leave no record (:mod:`preflight.watch.refresh`). Where sudo
-has refused the stored password, a round only tests the connection.
+that is in a run or has refused its login. A round logs in to a target once. It asks for the
+apps, or runs the health checks of one playbook, in turn; these leave no record
+(:mod:`preflight.watch.refresh`). Where sudo has refused the stored password, a round only tests the
+connection.
 """
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
 
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight_tui.console.actions.jobs import Jobs
@@ -60,6 +62,7 @@ class Live:
         self._commands = _Commands(home)
         self._has_failed = False
         self._tried_at: dict[str, float] = {}
+        self._turns: Counter[str] = Counter()  # each target's rounds so far
         self._make_rounds()
 
     def _make_rounds(self) -> None:
@@ -78,10 +81,10 @@ class Live:
         key = key_name("home.refresh", self._home.app.key_overrides)
         if self.names:
             part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
-            return Item([(f"• live{part}", "ok")], 1)
+            return Item([(f" LIVE{part} ", "hit-now")], 1)
         if self._has_failed:
             return Item([(f"no longer live: {key} tries again", "warning")], 1)
-        return Item([("last known · ", "muted"), (key, "key"), (" refreshes", "muted")], 6)
+        return Item([("not live: ", "warning"), (key, "key"), (" refreshes", "muted")], 1)
 
     def refresh(self, names: Sequence[str]) -> None:
         """Contact the targets now, and keep them fresh from then on."""
@@ -96,7 +99,9 @@ class Live:
             if result.code <= EXIT_FAILED:  # a target that is down shows in its row
                 home.jobs.describe(_JOB, "checking apps and health")
                 up = [status.host.name for status in home.statuses(names) if status.reachable]
-                result = await self._examine(commands, up)
+                result = await self._read_apps(commands, up)
+                if not result.code:
+                    result = await self._check(commands, await self._checks_for(commands, up))
             no_login = any(status.contact == "no_login" for status in home.statuses(names))
             if result.code or no_login or outdated.intersection(names):
                 home.jobs.answers.clear()  # one of them may have been mistyped
@@ -127,6 +132,7 @@ class Live:
         """Refresh targets without waiting, because a run has just worked on them."""
         for name in names:
             self._tried_at.pop(name, None)
+            del self._turns[name]  # the run has renewed its health, but not its apps
 
     async def _keep_ticking(self) -> None:
         while True:
@@ -155,26 +161,49 @@ class Live:
         if without_root:  # they can still show that they answer
             await self._commands.run_command(["facts", *home.target_args(without_root)])
         others = [name for name in names if name not in without_root]
-        result = await self._examine(self._commands, others)
+        checks = self._whose_turn(await self._checks_for(self._commands, others))
+        checked = {name for among in checks.values() for name in among}
+        self._turns.update(others)
+        result = await self._read_apps(self._commands, [n for n in others if n not in checked])
+        if not result.code:
+            result = await self._check(self._commands, checks)
         rounds.end(self.clock())
         if result.code and not home.overview.problems:  # a broken inventory has its own screen
             self.stop()
             self._has_failed = True
             home.redraw()
 
-    async def _examine(self, commands: _Commands, names: Sequence[str]) -> ChildExit:
-        """Ask for the apps, and run the health checks. Return a failure of either command."""
-        home, result, asks = self._home, ChildExit(0, ""), commands.may_prompt
-        if names:
-            result = await home.read_apps(names, commands, asks_for_sudo=asks)
-        await home.reload(force=False)
-        if result.code:
-            return result
-        if not asks:  # sudo may have refused a moment ago
+    def _whose_turn(self, checks: Mapping[str, Sequence[str]]) -> dict[str, list[str]]:
+        """Keep at most one playbook for each target. The apps have the first turn."""
+        choices: dict[str, list[str]] = {}
+        for path, among in checks.items():
+            for name in among:
+                choices.setdefault(name, [""]).append(path)
+        due: dict[str, list[str]] = {}
+        for name, paths in choices.items():
+            if path := paths[self._turns[name] % len(paths)]:
+                due.setdefault(path, []).append(name)
+        return due
+
+    async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:
+        """Return the targets of each playbook with health checks."""
+        if not commands.may_prompt:  # sudo may have refused a moment ago
             names = [name for name in names if name not in commands.sudo.outdated]
-        for path, among in (await due_checks(home, names, or_first=True)).items():
+        return await due_checks(self._home, names, or_first=True)
+
+    async def _read_apps(self, commands: _Commands, names: Sequence[str]) -> ChildExit:
+        result = ChildExit(0, "")
+        if names:
+            result = await self._home.read_apps(names, commands, asks_for_sudo=commands.may_prompt)
+        await self._home.reload(force=False)
+        return result
+
+    async def _check(self, commands: _Commands, checks: Mapping[str, Sequence[str]]) -> ChildExit:
+        """Run health checks. Return a failure of the command."""
+        home = self._home
+        for path, among in checks.items():
             command = [*health_command(home, path, among), "--for-home"]
-            result = await commands.run_command(command, asks_for_sudo=asks)
+            result = await commands.run_command(command, asks_for_sudo=commands.may_prompt)
             await home.reload(force=False)
             # A playbook that is being edited may not load. Its verdicts then stay, and grow old.
             if result.code == EXIT_CANCELLED or (result.code and _JOB in home.jobs.activities):

@@ -1,4 +1,4 @@
-"""Keep the worst targets at the top of the list, without moving the row under the cursor."""
+"""Keep the worst targets at the top of the list. The cursor moves with its target."""
 
 from __future__ import annotations
 
@@ -12,16 +12,10 @@ _PASSING = (Configuration.RUNNING, Configuration.LOADING)
 
 
 class RowOrder:
-    """Sorts the rows each time that something is learnt. ``pinned`` names the one that stays."""
+    """Sorts the rows each time that something is learnt."""
 
     def __init__(self) -> None:
-        self.pinned = ""
         self._ranks: dict[str, tuple[int, ...]] = {}
-        self._lines: dict[str, int] = {}
-
-    def forget(self) -> None:
-        """Let every row move next time, because the operator has asked for another list."""
-        self._lines = {}
 
     def arrange(self, targets: Sequence[TargetStatus]) -> list[TargetStatus]:
         """Return the targets worst first. One that is in a run keeps its rank until that ends."""
@@ -30,9 +24,4 @@ class RowOrder:
             is_passing = name in self._ranks and configuration_of(status) in _PASSING
             if not is_passing or condition_of(status).is_down:
                 self._ranks[name] = fleet.urgency(status)
-        rows = sorted(targets, key=lambda status: self._ranks[status.host.name])
-        names = [status.host.name for status in rows]
-        if self.pinned in self._lines and self.pinned in names:
-            rows.insert(self._lines[self.pinned], rows.pop(names.index(self.pinned)))
-        self._lines = {status.host.name: line for line, status in enumerate(rows)}
-        return rows
+        return sorted(targets, key=lambda status: self._ranks[status.host.name])

@@ -301,8 +301,6 @@ class Session:
         targets, choices = self.overview.targets, self.choices
         wanted = targets, choices.query, choices.worst_first
         if self._listed_for != wanted:
-            if self._listed_for[1:] != wanted[1:]:
-                self.order.forget()
             self._listed_for = wanted
             self._listed = fleet.matching(targets, choices.query)
             if choices.worst_first:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from msgspec.structs import replace
+
 from preflight.records.gallery import Screenshot
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
@@ -14,6 +16,7 @@ from preflight_tui.views import apps, fleet
 from preflight_tui.views.cells import aligned, cell_width, fit_width
 from preflight_tui.views.parts import Part, Parts
 from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.verdict import verdict_of
 
 _GAP = "  "
 _PREFIX_WIDTH = 3  # the mark, the health's symbol and a space
@@ -31,7 +34,8 @@ _MAX_LABEL_WORDS = 2
 class _Column:
     """A column that appears if some target fills it, and ``reason_width`` cells remain.
 
-    Text that changes by itself has a fixed ``width``, so that a refresh moves no column.
+    Text that changes by itself has a fixed ``width``, so that a refresh moves no column. Any other
+    column is left out if it is the same in several rows, and in all: the preview has its text.
     """
 
     title: str
@@ -132,7 +136,10 @@ class TargetTable:
         if column.width:
             needed = column.width if any(texts) else 0
         else:
-            widest = min(max(map(cell_width, set(texts)), default=0), _MAX_COLUMN_WIDTH)
+            distinct = set(texts)
+            if len(distinct) == 1 < len(targets):
+                return 0
+            widest = min(max(map(cell_width, distinct), default=0), _MAX_COLUMN_WIDTH)
             needed = widest and max(widest, cell_width(column.title))
         return needed if needed <= room else 0
 
@@ -155,11 +162,12 @@ class TargetTable:
 
         While it ``is_updating`` after a run, what depends on the playbooks is greyed out.
         """
-        condition = condition_of(status)
-        symbol, style = fleet.CONDITION_LOOKS[condition]
+        condition, verdict = condition_of(status), verdict_of(status, shot)
+        if is_updating and not (status.assessment and status.assessment.playbooks):
+            status = replace(status, assessment=None)  # nothing is known yet of its first run
         line: Parts = [
             ("•" if is_marked else " ", "accent"),
-            (f"{symbol} ", style),
+            (f"{verdict.symbol} ", verdict.style),
             (self._names[status.host.name] + _GAP, "stopping" if is_marked else "bold"),
         ]
         for column, width in self._columns:

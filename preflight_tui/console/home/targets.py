@@ -78,7 +78,6 @@ class TargetsScreen(HomeScreen):
         """Show the targets that pass the filter. Only visible rows are formatted."""
         home, choices = self.home, self.home.choices
         stays_on_top = self._is_first_load and self.list_pane.selected == 1
-        home.order.pinned = "" if stays_on_top else self.selected
         home.live.visible = self._visible_names
         targets, total = home.listed_targets(), len(home.overview.targets)
         self._listed = {status.host.name: status for status in targets}

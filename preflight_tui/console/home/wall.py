@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import math
 import time
-from collections import Counter
 from collections.abc import Sequence
 from typing import ClassVar
 
@@ -25,7 +24,7 @@ from preflight_tui.console.home.health import doubt_health
 from preflight_tui.console.home.menu import open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_schedule import Rounds
-from preflight_tui.console.home.wall_tile import Box, Condition, Tile, condition_of
+from preflight_tui.console.home.wall_tile import Box, Tile
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
 from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
@@ -33,6 +32,7 @@ from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import Item, Parts
 from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.verdict import BLANK, Verdict, verdict_of
 
 _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
@@ -57,7 +57,7 @@ class WallScreen(Dialog[None]):
         self._home = home
         self._wanted = targets
         self._targets: dict[str, TargetStatus] = {}
-        self._conditions: dict[str, Condition] = {}
+        self._verdicts: dict[str, Verdict] = {}
         self._order: list[str] = []
         self._chosen = ""  # until the operator chooses, the worst is selected
         self._enlarged = False
@@ -79,12 +79,6 @@ class WallScreen(Dialog[None]):
         if self._home.app.tip is not None:
             yield Bar(id="tip")
         yield KeyBar()
-
-    @property
-    def statuses(self) -> list[str]:
-        """The status of each captured screen."""
-        shots = self._home.shots
-        return [shots[name].status for name in self._order if name in shots]
 
     @property
     def selected(self) -> str:
@@ -114,11 +108,10 @@ class WallScreen(Dialog[None]):
         if not self._targets:  # they have left the inventory
             self.dismiss()
             return
-        self._conditions = {
-            name: condition_of(status, home.shots.get(name))
-            for name, status in self._targets.items()
+        self._verdicts = {
+            name: verdict_of(status, home.shots.get(name)) for name, status in self._targets.items()
         }
-        self._order = sorted(self._targets, key=lambda name: self._conditions[name].rank)
+        self._order = sorted(self._targets, key=lambda name: self._verdicts[name].rank)
         if not self._is_paused:
             self._start_captures()
         await self._show()
@@ -308,15 +301,16 @@ class WallScreen(Dialog[None]):
             path = self._home.gallery.image_path(name)
             await tile.show_file(path, width * _PIXELS_PER_COLUMN, self._part)
             age = fleet.picture_age(shot.taken_at, self._home.now())
-        tile.label(name, self._conditions[name], age, width, selected=name == self.selected)
+        tile.label(name, self._verdicts[name], age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:
         place = f"{self._order.index(self.selected) + 1}/{len(self._order)}"
         title = [Item([(" Screens ", "brand")]), Item([(place, "bold")])]
-        counts = Counter(self._conditions[name] for name in self._order)
-        title += [
-            Item([(f"{n} {each.word}", each.style)], each.rank + 1) for each, n in counts.items()
-        ]
+        totals = fleet.totals(list(self._targets.values()))
+        title += [item for item in totals["playbooks"] if item.parts[0][1] == "error"]
+        title += totals["health"]
+        if blank := sum(verdict.word == BLANK for verdict in self._verdicts.values()):
+            title.append(Item([(f"{blank} {BLANK}", "warning")], 1))
         notes = [Item([("capturing…", "checking") if self._busy else ("live", "muted")])]
         if jobs := self._home.jobs.activities.values():
             notes = [Item([(f"◔ {text}…", "checking")]) for text in jobs]

@@ -9,7 +9,6 @@ import time
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
-from typing import NamedTuple
 
 from PIL import Image
 from textual.containers import Container
@@ -17,45 +16,16 @@ from textual.content import Content
 from textual.widget import Widget
 from textual.widgets import Static
 
-from preflight.records.gallery import Screenshot
-from preflight.status import answers
-from preflight.status.targets import TargetStatus
 from preflight.system.terminal import flush_input
 from preflight_tui.console.interface import Console, console
-from preflight_tui.views import fleet
 from preflight_tui.views.cells import abbreviate
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import ascii_symbols
+from preflight_tui.views.verdict import Verdict
 
 Box = tuple[int, int, int, int]
 _LATE_REPLY_S = 0.5
 _TITLE_MARGIN = 8  # the frame's corners and the symbol
-
-
-class Condition(NamedTuple):
-    """What a tile says of its machine. The lowest ``rank`` comes first on the wall."""
-
-    rank: int
-    symbol: str
-    word: str
-    style: str
-
-
-def condition_of(status: TargetStatus, shot: Screenshot | None) -> Condition:
-    """Return the machine's problem, or else that of its picture, or else that it works."""
-    health, configuration = answers.condition_of(status), answers.configuration_of(status)
-    symbol, style = fleet.CONDITION_LOOKS[health]
-    if health.is_down:
-        return Condition(0 if status.reachable else 2, symbol, health.word, style)
-    if configuration is answers.Configuration.FAILED:
-        return Condition(0, "✗", configuration.word, "error")
-    if shot and shot.flat_colour:
-        return Condition(1, "!", "blank", "warning")
-    if shot and shot.error:
-        return Condition(3, "!", "blocked" if shot.is_blocked else "no picture", "warning")
-    if configuration in (answers.Configuration.RUNNING, answers.Configuration.PAUSED):
-        return Condition(4, "◕", configuration.word, "muted")
-    return Condition(4, symbol, health.word, "ok" if style == "ok" else "muted")
 
 
 class Tile(Container):
@@ -80,20 +50,18 @@ class Tile(Container):
     _source: object = None
     _labels: tuple[str, str] = ("", "")
 
-    def label(
-        self, name: str, condition: Condition, age: str, width: int, *, selected: bool
-    ) -> None:
+    def label(self, name: str, verdict: Verdict, age: str, width: int, *, selected: bool) -> None:
         """Write on the frame, which is ``width`` cells wide."""
         is_ascii = console(self).options.ascii
-        symbol = ascii_symbols(condition.symbol) if is_ascii else condition.symbol
+        symbol = ascii_symbols(verdict.symbol) if is_ascii else verdict.symbol
         (name,) = abbreviate([plain(name)], max(4, width - _TITLE_MARGIN))
-        word = "" if condition.style == "ok" else condition.word  # the tick says it
+        word = "" if verdict.style == "ok" else verdict.word  # the tick says it
         gap = " · " if len(word + age) < width - _TITLE_MARGIN else " "
         labels = f"{symbol} {name}", (" " if is_ascii else gap).join(filter(None, [word, age]))
         if labels != self._labels:
             self._labels = labels
             self.border_title, self.border_subtitle = map(Content, labels)
-        classes = {"tile", condition.style, "selected" * selected, "-ascii" * is_ascii} - {""}
+        classes = {"tile", verdict.style, "selected" * selected, "-ascii" * is_ascii} - {""}
         if classes != self.classes:
             self.set_classes(classes)
 

@@ -5,6 +5,8 @@
 ▸lobby-1    ✓  ~  ◕  Fetch films 3/12
 ```
 
+If there is room, the tasks' names replace their numbers.
+
 Three numberings meet here:
 
 - A *row* or *column* is a target or task of the store's grid. The cursor and the messages use them.
@@ -59,6 +61,7 @@ _CURSOR_NARROW = Style(reverse=True, bold=True, underline=True)
 _STATUS_CELLS = 52  # kept for the status text, or half of a narrow pane
 _MIN_SYMBOL_CELLS = 10
 _MAX_PADDED_CELLS = 72  # padding beyond this would push the status too far from the name
+_NAMED_STEPS = range(16, 7, -1)  # the widths of cells under their task's name
 _RULER_STEP = 5  # narrow cells have a number above every fifth
 _NAMED_PROBLEMS = 3  # of those above the visible rows, and of those below
 _MIN_NAME_CELLS = 6
@@ -90,7 +93,7 @@ def allocate_widths(width: int, longest: int, columns: int, left: int) -> Layout
 
 def _widest_step(columns: int, available: int) -> int:
     """Return the widest cell with which all columns fit, or 1 if they must scroll."""
-    return next((step for step in (3, 2) if columns * step <= available), 1)
+    return next((step for step in (*_NAMED_STEPS, 3, 2) if columns * step <= available), 1)
 
 
 def column_numbers(numbers: Sequence[int], step: int) -> str:
@@ -355,7 +358,10 @@ class Matrix(Pane, can_focus=True):
         symbol = self.displayable(appearance.symbol)
         style = self.style_over(appearance.style, over)
         before = " " if step > 1 else ""
-        after = " " if step > 2 else ""
+        after = " " * max(0, step - 2)
+        if is_cursor and step in _NAMED_STEPS:
+            blank = self.style_over("", over)
+            return [Segment(f" {symbol} ", style + _CURSOR), Segment(after[1:], blank)]
         if is_cursor:
             style += _CURSOR if step > 1 else _CURSOR_NARROW
         elif state is State.FAILED:  # reverse only the symbol, not its padding
@@ -367,9 +373,13 @@ class Matrix(Pane, can_focus=True):
     def _heading(self) -> Strip:
         layout = self._widths
         cells = self.store.outline.cells[layout.first : layout.first + layout.columns]
-        tasks = [self.store.outline.number(span.start) for span in cells]
-        numbers = column_numbers(tasks, layout.step).ljust(layout.columns * layout.step + 1)
-        text = f" {'target'.ljust(layout.name)}  {numbers} status"
+        if layout.step in _NAMED_STEPS:
+            names = (self.store.outline.cell_name(span) for span in cells)
+            tasks = "".join(f" {fit_width(name, layout.step - 1)}" for name in names) + " "
+        else:
+            numbers = [self.store.outline.number(span.start) for span in cells]
+            tasks = column_numbers(numbers, layout.step).ljust(layout.columns * layout.step + 1)
+        text = f" {'target'.ljust(layout.name)}  {tasks} status"
         return self.strip([(text, "muted")], self._viewport.width)
 
     def _lay_out(self) -> None:

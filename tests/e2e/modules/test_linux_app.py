@@ -544,7 +544,7 @@ def test_health_rule_and_status(exhibit):
     exhibit.has_run("1 1 1")
     code, output = exhibit.control("health", "show")
     assert code == 1
-    assert re.search(r"show has crashed in its first hour, \d+ s ago \(exit code 137\)", output)
+    assert re.search(r"show has crashed in its first hour \(exit code 137\)", output)
     exhibit.control("restart", "show")
     pid = exhibit.has_run("1 1 1 1")
     exhibit.wait_for_status("healthy", 0)

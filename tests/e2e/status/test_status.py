@@ -38,6 +38,23 @@ def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     assert row.split()[:6] == ["this-machine", "online", "up", "to", "date", "now"]
 
 
+def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
+    run(tmp_path, "init")
+    (tmp_path / "kiosk.yml").write_text("tasks: [{file: {dest: page, content: x}}]")
+    refused = preflight(tmp_path, "apply", "kiosk.yml")
+    assert (refused.code, "no machine yet" in refused.err) == (2, True)
+    run(tmp_path, "check", "kiosk.yml", "-t", "this-machine")
+
+    config = tmp_path / "preflight.yml"
+    lobby = "  hosts:\n    - {name: lobby, transport: none}\n"
+    config.write_text(config.read_text().replace("  hosts:\n", lobby))
+    assert "this-machine" not in run(tmp_path, "inventory", "list")
+    for playbook in ("kiosk.yml", "site.yml"):
+        assert "lobby" in preflight(tmp_path, "apply", playbook).out
+    assert not (tmp_path / "page").exists()
+    assert not (tmp_path / "example-kiosk").exists()
+
+
 def test_init_overwrites_nothing_and_follows_no_dangling_link(tmp_path):
     (tmp_path / "site.yml").write_text("mine")
     (tmp_path / "schemas").mkdir()

@@ -130,7 +130,7 @@ def test_after_the_first_hour_only_a_second_crash_is_unhealthy(app):
     app.end("show", 0xC0000135 - 2**32)
     app.wait_status(crashes=2)
     health = app.control("health", "show")
-    assert re.search(r"crashed 2 times, last .* \(exit code 0xC0000135: a DLL is missing", health)
+    assert re.search(r"crashed 2 times \(exit code 0xC0000135: a DLL is missing", health)
     assert len(health.splitlines()) == 1
     assert app.log().count("last words of show ✓") == 3
     write_tree(app.folder.parent, {"changed": b"font-1\n"})

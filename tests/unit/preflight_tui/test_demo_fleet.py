@@ -12,7 +12,7 @@ from preflight.records.gallery import Gallery
 from preflight.targets import make_target
 from preflight_tui.demo import fleet
 from preflight_tui.demo.exhibits import draw_exhibits
-from screenshots.recording import FOLDER, MAX_BYTES, MAX_SECONDS, STOPS
+from screenshots.recording import FOLDER, HOME_PICTURE, MAX_BYTES, MAX_SECONDS, STOPS
 from tests.support.command import preflight
 
 
@@ -62,6 +62,6 @@ async def test_a_kiosk_never_reaches_sudo_or_the_apps_of_this_machine(tmp_path, 
 
 def test_the_tour_takes_every_published_picture_and_its_recording_is_short():
     pictures = {path.name for path in FOLDER.iterdir() if path.suffix in (".svg", ".png")}
-    assert pictures == {stop.picture for stop in STOPS if stop.picture}
+    assert pictures == {HOME_PICTURE, *(stop.picture for stop in STOPS if stop.picture)}
     assert sum(stop.seconds for stop in STOPS) < MAX_SECONDS
     assert (FOLDER / "tour.gif").stat().st_size < MAX_BYTES

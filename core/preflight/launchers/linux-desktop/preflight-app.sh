@@ -729,9 +729,8 @@ assess() {
     lasting | overdue) verdict=unhealthy ;;
   esac
   if [ "$now" -lt "$unhealthy_until" ]; then
-    last="$(duration $((now - crashed))) ago ($last_cause)"
-    verdict=unhealthy problem="has crashed $crashes times, last $last"
-    [ "$crashes" != 1 ] || problem="has crashed in its first hour, $last"
+    verdict=unhealthy problem="has crashed $crashes times ($last_cause)" # no age, since this text is stored
+    [ "$crashes" != 1 ] || problem="has crashed in its first hour ($last_cause)"
   elif [ "$early_exits" -ge 3 ]; then
     verdict=unhealthy problem="keeps ending: it exited with 0 after $early_after s, $early_exits times in a row"
   fi

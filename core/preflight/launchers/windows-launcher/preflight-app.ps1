@@ -1465,16 +1465,15 @@ function Read-Status {
     }
 }
 
-# Return the state of an app that may run, and what keeps "health" from passing.
+# Return the state of an app that may run, and what keeps "health" from passing. That text is stored, so it has no age.
 function Get-Verdict([object]$Status, [long]$Uptime) {
     $hasCrashed = (Get-Clock) -lt [long]$Status.unhealthyUntil
-    $lastCrash = "$(Format-Duration ((Get-Clock) - $Status.crashed)) ago ($($Status.cause))"
     $isYoung = $Status.phase -in $null, 'waiting' -or $Uptime -lt $HealthySeconds
     if ($Status.phase -eq 'error-box') { 'unhealthy', "shows an error box: `"$($Status.detail)`"" }
     elseif ($Status.phase -eq 'unhealthy') { 'unhealthy', $Status.detail }
     elseif ($hasCrashed -and $Status.phase -eq 'waiting' -and $Status.cause -like 'cannot start*') { 'unhealthy', $Status.cause }
-    elseif ($hasCrashed -and $Status.crashes -eq 1) { 'unhealthy', "has crashed in its first hour, $lastCrash" }
-    elseif ($hasCrashed) { 'unhealthy', "has crashed $($Status.crashes) times, last $lastCrash" }
+    elseif ($hasCrashed -and $Status.crashes -eq 1) { 'unhealthy', "has crashed in its first hour ($($Status.cause))" }
+    elseif ($hasCrashed) { 'unhealthy', "has crashed $($Status.crashes) times ($($Status.cause))" }
     elseif ($isYoung -and $Status.endings -ge 3) {
         'unhealthy', "keeps ending: it exited with 0 after $($Status.endedAfter) s, $($Status.endings) times in a row"
     }

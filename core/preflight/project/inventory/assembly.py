@@ -69,6 +69,7 @@ class Inventory(NamedTuple):
     hosts_file: Path | None
     paths: list[Path]
     sources: list[Source]
+    has_only_placeholders: bool
 
 
 class _Entry(NamedTuple):
@@ -109,6 +110,7 @@ class _Assembly:
         if self._ansible is not None and not self._problems:
             entries += self._ansible_entries(self._ansible, tree, variables)
         self._problems += _host_problems(entries, self._groups)
+        entries = [entry for entry in entries if not entry.host.placeholder] or entries
         hosts, jump_violations = make_hosts([entry.host for entry in entries])
         for index, item in jump_violations:
             self._problems.append(entries[index].problem(item._replace(path=("jump", *item.path))))
@@ -134,6 +136,7 @@ class _Assembly:
             hosts_file=self._hosts_file,
             paths=[*filter(None, [self._hosts_file]), *self._files.paths],
             sources=[*ansible_sources, *self._files.sources],
+            has_only_placeholders=any(entry.host.placeholder for entry in entries),
         )
 
     def _locate(self, *path: str | int, key: bool = False) -> Locate:

@@ -22,7 +22,9 @@ from preflight.warnings import NamedWarning, Warn
 
 MAX_HOSTS = 100_000
 _MAX_PROBLEMS = 100  # explaining a row is slow, and in the wrong file every row is invalid
-_FIELDS = {name for name in HostEntry.__struct_fields__ if name not in ("vars", "mac")}
+_FIELDS = {
+    name for name in HostEntry.__struct_fields__ if name not in ("vars", "mac", "placeholder")
+}
 _BOOLEAN_FIELDS = ("https", "ssh_config")
 _LIST_FIELDS = ("groups", "host_key_algorithms")
 _LOWERCASE_FIELDS = ("transport", "host_key_policy", "auth")  # spreadsheets capitalise cells

@@ -129,6 +129,7 @@ class HostEntry(_HostFields, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     port: _Port | None = None
     timeout: Duration | None = None
     jump: object = None
+    placeholder: bool = False  # it counts only while the inventory has no other host
 
 
 class _NamedHop(msgspec.Struct, frozen=True):
@@ -260,6 +261,7 @@ def _direct_host(entry: HostEntry) -> Host:
         address=entry.address or default_address, port=entry.port or 0, timeout=seconds, jump=None
     )
     fields.update(_credentials(entry))
+    del fields["placeholder"]
     return Host(**fields)
 
 

@@ -50,6 +50,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     hosts: list[Host] = []
     variables: InventoryVariables = InventoryVariables()
     has_inventory: bool = False
+    has_only_placeholders: bool = False
     settings: ProjectSettings = ProjectSettings()
     secrets: SecretsConfig = SecretsConfig()
     plugins: dict[str, str] = {}  # the Git reference of each name
@@ -130,6 +131,7 @@ def read_project(folder: Path, source: Source) -> Project:
         hosts=inventory.hosts,
         variables=inventory.variables,
         has_inventory=config.inventory is not msgspec.UNSET,
+        has_only_placeholders=inventory.has_only_placeholders,
         settings=config.settings,
         plugins=config.plugins or {},
         secrets=secrets,

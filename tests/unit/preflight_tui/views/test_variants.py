@@ -310,6 +310,25 @@ def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
 
 
 @pytest.mark.parametrize("form", FORMS)
+def test_hidden_content_is_never_called_alike(form):
+    hidden = "(new content hidden)"
+    changes = {name: [Change(path=f"/srv/{name}/ini", after=hidden)] for name in FLEET[:4]}
+    text = form(checked(changes))
+    assert ("not compared" in text, "alike" in text) == (True, False)
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_the_place_where_a_summary_is_cut_is_no_difference(form):
+    def waiting(name):
+        command = f"show {name} " + "and then some more words " * 20
+        return Outlook(waits_for=["earlier"], intent=f"run {command[:80]}…", details=[command])
+
+    names = ["a1", "a2", "a3", "a4", "a-much-longer-name"]
+    events = [finished(name, module="shell", outlook=waiting(name)) for name in names]
+    assert not departures(form(whole_run(names, events)))
+
+
+@pytest.mark.parametrize("form", FORMS)
 def test_size_of_a_film_has_no_sign(form):
     def film(old_size):
         return [Change(path="/a.mp4", before=f"{old_size} bytes", after="30 bytes, sha256 ab")]

@@ -1,0 +1,41 @@
+"""The one mark of a machine, for the list, the wall and their order.
+
+It folds the two answers of :mod:`preflight.status.answers` and the latest screenshot into one.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from preflight.status.answers import Configuration, condition_of, configuration_of
+from preflight_tui.views.fleet import CONDITION_LOOKS
+
+if TYPE_CHECKING:
+    from preflight.records.gallery import Screenshot
+    from preflight.status.targets import TargetStatus
+
+BLANK = "blank"
+
+
+class Verdict(NamedTuple):
+    """The lowest ``rank`` comes first on the wall."""
+
+    rank: int
+    symbol: str
+    word: str
+    style: str
+
+
+def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
+    """Return the machine's problem, or else that of its picture, or else that it works."""
+    condition, configuration = condition_of(status), configuration_of(status)
+    symbol, style = CONDITION_LOOKS[condition]
+    if condition.is_down:
+        return Verdict(0 if status.reachable else 2, symbol, condition.word, style)
+    if configuration is Configuration.FAILED:
+        return Verdict(0, "✗", configuration.word, "error")
+    if shot and shot.flat_colour:
+        return Verdict(1, "!", BLANK, "warning")
+    if configuration in (Configuration.RUNNING, Configuration.PAUSED):
+        return Verdict(3, "◕", configuration.word, "muted")
+    return Verdict(3, symbol, condition.word, style)

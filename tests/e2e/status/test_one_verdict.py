@@ -1,0 +1,105 @@
+"""Home, the wall, ``status`` and the report tell the same story about each machine."""
+
+import json
+import random
+import socket
+
+import pytest
+from msgspec.structs import replace
+
+from preflight.events import decode
+from preflight.plugins.discovery import PluginSearch
+from preflight.records.apps import App, AppList
+from preflight.status.answers import Condition, condition_of
+from preflight.status.assessment import assess
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.console.home.model import load_overview
+from preflight_tui.console.home.target_table import TargetTable
+from preflight_tui.views.fleet import totals
+from preflight_tui.views.parts import text_of
+from preflight_tui.views.verdict import verdict_of
+from screenshots.fleet_scenes import fleet
+from tests.support.command import preflight
+from tests.support.site import Site, sh
+
+MACHINES = ["a", "b", "c", "away"]
+BAD_WORDS = {"failed", "unhealthy", "offline"}
+
+
+def make_site(folder):
+    """A task fails while ``broken-NAME`` exists, and the health check while ``dark-NAME`` does."""
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        port = unused.getsockname()[1]
+    hosts = [{"name": name, "transport": "local"} for name in MACHINES[:-1]]
+    hosts.append({"name": "away", "address": "127.0.0.1", "port": port, "ssh_config": False})
+    site = Site(folder)
+    site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+    site.playbook(
+        {"file": {"dest": "page-{{ target.name }}", "src": "page"}},
+        sh("false", unless=["test", "!", "-e", "broken-{{ target.name }}"]),
+        health=[sh("test ! -e dark-{{ target.name }}")],
+        targets="all",
+    )
+    site.write("page", "0")
+    return site
+
+
+def report_words(site, run_id):
+    results = Results()
+    for line in (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines():
+        results(decode(line))
+    return {name: word for word, names in results.outcomes().items() for name in names}
+
+
+async def home_targets(site):
+    overview = load_overview(site.folder)
+    found = await assess(overview.project, overview.targets, PluginSearch())
+    return [replace(each, assessment=found[each.host.name]) for each in overview.targets]
+
+
+@pytest.mark.parametrize("seed", range(6))
+async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
+    rng, site = random.Random(seed), make_site(tmp_path)
+    monkeypatch.chdir(tmp_path)
+    for step in range(4):
+        chosen = rng.sample(MACHINES, rng.randint(2, 4))
+        for name in chosen:
+            fault = rng.choice(["broken", "dark", "none"])
+            for old in ("broken", "dark"):
+                (tmp_path / f"{old}-{name}").unlink(missing_ok=True)
+            site.write(f"{fault}-{name}", "")
+        site.write("page", str(rng.randrange(2)))
+        preflight(tmp_path, "apply", "site.yml", "-t", ",".join(chosen), "--run-id", f"run-{step}")
+        last_report = report_words(site, f"run-{step}")
+
+        targets, status = await home_targets(site), site.run("status")
+        table = TargetTable(targets, 160, 0)
+        for target in targets:
+            name, verdict = target.host.name, verdict_of(target, None)
+            row = text_of(table.row(target, 0))
+            (line,) = [line for line in status.splitlines() if line.startswith(f"{name} ")]
+            assert row.split()[:2] == [verdict.symbol, name]
+            assert verdict.word in line
+            assert verdict.word in row or verdict.word == "not seen"
+            if name in last_report:
+                is_bad = last_report[name] in BAD_WORDS
+                assert (verdict.symbol == "✗") == is_bad, (row, last_report)
+                assert not is_bad or (last_report[name] in row and last_report[name] in line)
+        for answer, counts in totals(targets).items():
+            assert f"{answer}: {', '.join(text_of(each.parts) for each in counts)}" in status
+
+
+@pytest.mark.parametrize(
+    ("is_declared", "expected"), [(True, Condition.HEALTHY), (False, Condition.APP_DOWN)]
+)
+def test_an_app_that_the_playbook_has_stopped_is_fine(is_declared, expected):
+    status = fleet(1).targets[0]
+    app = App(name="player", state="stopped", is_declared=is_declared)
+    stopped = replace(status, apps=AppList(asked_at=status.apps.asked_at, apps=[app]))
+    assert condition_of(stopped) is expected
+
+
+def test_a_column_that_is_the_same_in_every_row_gives_up_its_room():
+    targets = fleet(24).targets
+    heading = text_of(TargetTable(targets, 200, 0).heading()).split()
+    assert ("groups" in heading, "system" in heading) == (True, False)
