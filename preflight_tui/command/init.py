@@ -72,7 +72,7 @@ inventory:
 _PLAYBOOK = """\
 # yaml-language-server: $schema=schemas/playbook.json
 name: Set up the kiosks
-targets: all  # which is this computer, until you add a machine
+targets: all  # for now, that is the placeholder in preflight.yml
 
 tasks:
   - name: Create the content folder

@@ -70,8 +70,6 @@ def _create_kiosks(kiosks: Path, exhibits: Path) -> None:
         _write_program(programs / "download-film", download.__file__)
         launcher.Player(kiosks / kiosk).install()
     draw_black().save(kiosks / "black.png")
-    for name, text in _FAULTS.items():  # a muted kiosk, and unplugged projectors
-        (kiosks / name).write_text(text, "utf-8", newline="\n")
 
 
 def _write_program(program: Path, script: str, *arguments: str) -> None:
@@ -88,5 +86,7 @@ def _write_program(program: Path, script: str, *arguments: str) -> None:
 
 
 def tamper(folder: Path) -> None:
-    """Crash the player of one kiosk."""
+    """Mute a kiosk, crash the player of another, and unplug the projectors."""
     launcher.Player(folder / "kiosks" / CRASHED_KIOSK).crash()
+    for name, text in _FAULTS.items():
+        (folder / "kiosks" / name).write_text(text, "utf-8", newline="\n")

@@ -108,7 +108,7 @@ async def test_an_open_home_screen_follows_the_watcher(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     async with home() as ui:
         await asyncio.to_thread(preflight, tmp_path, "watch", "-t", "here")
-        await ui.sees("1 pending", "1 change: one")
+        await ui.sees("1 to apply", "1 change: one")
         Path("films").mkdir()
         await asyncio.to_thread(preflight, tmp_path, "watch", "-t", "here")
         await ui.sees("1 up to date")
@@ -125,8 +125,8 @@ async def test_a_state_from_before_a_run_stays_greyed_out_until_the_new_one_is_k
         ui.app.action_home_screen()
         await ui.pilot.pause()
         assert "loading" not in ui.text
-        assert "1 pending" in ui.text or ui.app.home.updating == {"here"}
-        await ui.sees("1 pending")
+        assert "1 to apply" in ui.text or ui.app.home.updating == {"here"}
+        await ui.sees("1 to apply")
         await ui.until(lambda: not ui.app.home.updating)
 
 

@@ -134,7 +134,7 @@ async def test_a_target_without_any_approval_is_not_called_up_to_date():
             await ui.press(tab)
             assert "up to date" not in ui.text
         await ui.press("H")
-        await ui.sees("1 pending", "1 up to date")
+        await ui.sees("1 to apply", "1 up to date")
 
 
 async def test_a_running_command_is_named_in_its_row():

@@ -83,7 +83,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
         step("y", ["▸ a y"], "Added kiosk")  # already selected
         step("Space", ["␣ mark"], "1 marked")
         step("c", ["c check"], "CHECK", "FINISHED")
-        step("Escape", ["esc home"], "1 marked", "1 pending")
+        step("Escape", ["esc home"], "1 marked", "1 to apply")
         assert not greeting.exists()
         step("V", ["V review"], "What would change", "␣ select")
         step("a A", ["a all", "A apply"], "Apply them")

@@ -48,7 +48,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         wait_until(summary_path(folder).exists)
         summary_path(folder).unlink()  # as after an upgrade
         press("H", "Playbooks (1)")
-        press("1", "1 pending", "2 would change", "1 marked")
+        press("1", "1 to apply", "2 would change", "1 marked")
         assert not welcome.exists()
 
         press("2 r", "␣ select")

@@ -33,7 +33,7 @@ _CAPTURE_S = 10.0  # for the first pictures, unless they fail
 _POLL_S = 0.1
 _SLOW_KIOSK, _CRASHED = "lobby-1", fleet.CRASHED_KIOSK
 _GO_HOME = "{screen.home} leads home."
-_TARGETS = "{home.targets} opens the targets."
+_TARGETS = "{home.targets} opens the machines."
 _PLAYBOOKS = "{home.playbooks} opens the playbooks."
 _END = "All four ocean kiosks have the fix. That was the tour."
 _PANES = {
@@ -217,7 +217,8 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
             return
         home.app.push_screen(WallScreen(home, names))
         await _until(lambda: bool(home.shots) or not _is_on_wall(home), _CAPTURE_S)
-        await asyncio.sleep(_FIRST_LOOK_S)
+        listing = home.jobs.run_command(["plugin", "list"])  # so that validation knows their params
+        await asyncio.gather(listing, asyncio.sleep(_FIRST_LOOK_S))
         home.jobs.describe("demo", "rolling out a new exhibit")
         await home.jobs.run_command(["apply", _EXHIBIT, "--run-id", _ROLLOUT_ID])
         await home.reload(force=False)
@@ -233,6 +234,5 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
         if home.is_visible:
             home.app.show_run(runs_folder(folder) / _ROLLOUT_ID)
         home.live.start(names)
-        await home.jobs.run_command(["plugin", "list"])  # so that validation knows their params
 
     home.jobs.start("demo", "setting up the kiosks", prepare)

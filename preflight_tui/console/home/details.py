@@ -29,7 +29,8 @@ def with_remedies(
     lines: list[Parts], home: Session, status: TargetStatus, prefix: str = ""
 ) -> list[Parts]:
     """Name the keys to try below an unhealthy target's errors, each after ``prefix``."""
-    if condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
+    has_no_app = status.has_current_apps and status.apps is not None and not status.apps.apps
+    if has_no_app or condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
         return lines
     is_stopped = any(_STOPPED in health.reason for health in status.verdicts)
     is_stopped |= (app := status.app_that_is_down) is not None and app.state == "stopped"

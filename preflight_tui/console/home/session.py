@@ -9,9 +9,9 @@ to slow, and redraws after each, so that no key press waits for one:
 | ``assess`` | what is pending on each target | in a child process | after each reload |
 | ``validate_playbooks`` | each playbook's report | in a child process | a screen needs it |
 
-A target shows as loading only until its first assessment arrives. Later, the old one stays until
-the new one is complete, so that nothing flickers. All this reads local files; :mod:`.live` contacts
-the targets.
+A target shows as loading until its first assessment arrives, and after a run on it. Otherwise the
+old one stays until the new one is complete, so that nothing flickers. All this reads local files;
+:mod:`.live` contacts the targets.
 """
 
 from __future__ import annotations
@@ -408,7 +408,7 @@ class Session:
         return {status.host.name: status.assessment for status in self.overview.targets}
 
     def _mark_updating(self, names: Iterable[str]) -> None:
-        """Grey out targets' assessments until one arrives that begins after now."""
+        """Show targets as loading until an assessment arrives that begins after now."""
         self._outdated.update(names)
         self.updating |= self._outdated
 

@@ -160,11 +160,11 @@ class TargetTable:
     ) -> Parts:
         """Return a target's row. ``shot`` is its latest screenshot.
 
-        While it ``is_updating`` after a run, what depends on the playbooks is greyed out.
+        While it ``is_updating`` after a run, what depends on the playbooks reads "loading".
         """
         condition, verdict = condition_of(status), verdict_of(status, shot)
-        if is_updating and not (status.assessment and status.assessment.playbooks):
-            status = replace(status, assessment=None)  # nothing is known yet of its first run
+        if is_updating:
+            status = replace(status, assessment=None)
         line: Parts = [
             ("•" if is_marked else " ", "accent"),
             (f"{verdict.symbol} ", verdict.style),
@@ -172,14 +172,11 @@ class TargetTable:
         ]
         for column, width in self._columns:
             text, style = column.cell(status, now)
-            style = "pending" if is_updating and column is _PLAYBOOKS else style
             line.append((fit_width(text, width) + _GAP, style))
         reason, style = self._reason(status, condition, now)
         if shot and shot.flat_colour and not condition.is_down:
             blank = f"blank screen ({fleet.format_age(shot.taken_at, now)})"
             reason, style = "; ".join(filter(None, [blank, reason])), "warning"
-        elif is_updating and not condition.is_down:
-            style = "pending"
         return [*line, (fit_width(reason, self._reason_width), style)]
 
     def _reason(self, status: TargetStatus, condition: Condition, now: float) -> Part:

@@ -307,8 +307,9 @@ class WallScreen(Dialog[None]):
         place = f"{self._order.index(self.selected) + 1}/{len(self._order)}"
         title = [Item([(" Screens ", "brand")]), Item([(place, "bold")])]
         totals = fleet.totals(list(self._targets.values()))
-        title += [item for item in totals["playbooks"] if item.parts[0][1] == "error"]
         title += totals["health"]
+        if failed := [item for item in totals["playbooks"] if item.parts[0][1] == "error"]:
+            title.append(Item([("playbooks ", "muted"), *failed[0].parts], 1))
         if blank := sum(verdict.word == BLANK for verdict in self._verdicts.values()):
             title.append(Item([(f"{blank} {BLANK}", "warning")], 1))
         notes = [Item([("capturing…", "checking") if self._busy else ("live", "muted")])]

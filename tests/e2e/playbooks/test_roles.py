@@ -196,7 +196,7 @@ def test_a_role_reads_the_variables_of_the_other_roles_of_its_playbook(site, tmp
     site.write("roles/later/vars/main.yml", "{server: cms, unread: 1}")
     assert "playbooks: 1 up to date" in site.run("status")
     site.edit("roles/common/defaults/main.yml", "90", "180")
-    assert "playbooks: 1 edited" in site.run("status")
+    assert "playbooks: 1 to check" in site.run("status")
     assert preflight(site.folder, "apply", "--reviewed", "seen.json").code != 0
     site.apply("--processes", "2")
     assert site.read("out") == "180 cms/own =180"
@@ -457,9 +457,9 @@ def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
     site.run("check", "site.yml", "--save", "seen.json")
     site.run("apply", "--reviewed", "seen.json")
     assert {name: site.read(name) for name in expected} == expected
-    assert "edited" not in site.run("status")
+    assert "to check" not in site.run("status")
     site.edit("actions/kiosk/files/preflight.yml", "own", "later")
-    assert "playbooks: 1 edited" in site.run("status")
+    assert "playbooks: 1 to check" in site.run("status")
     expected["preflight.yml.out"] = "later"
 
     site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
@@ -615,7 +615,7 @@ def test_review_and_status_notice_an_edit(site, name):
         site.write(namesake, "not the role's")
     site.apply()
     site.edit(f"roles/kiosk/{name}", "old", "reviewed")
-    assert "playbooks: 1 edited" in site.run("status")
+    assert "playbooks: 1 to check" in site.run("status")
     site.write("copy", "drifted")
     site.run("check", "site.yml", "--save", "seen.json")
     site.edit(f"roles/kiosk/{name}", "reviewed", "later")

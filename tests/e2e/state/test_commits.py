@@ -209,6 +209,7 @@ def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp
             done.touch()
         upload.result()
     assert (office.machines / "films/new").exists()
+    (office.machines / "films/new").unlink()  # only a change is stopped
     assert "ben has applied site.yml from commit" in office.apply(code=1)
 
 
@@ -248,6 +249,7 @@ def test_an_unfinished_upload_stops_no_colleague(team, module, source):
             assert "changed while it was sent" in office.apply(code=1)
         finally:
             writer.kill()
+    (office.machines / "a").unlink()  # only a change is stopped
     assert "warning" not in laptop.run("check", "site.yml")
     change = laptop.json("status")[0]["last_change"]
     assert (change["commit"], change["has_edits"]) == (newer, False)
@@ -277,8 +279,9 @@ def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
     def is_stopped_by(*edited):
         for name in edited:
             office.write(name, "edited")
-        (office.machines / "a").unlink()  # so that the apply changes something
+        (office.machines / "a").unlink(missing_ok=True)  # so that the apply changes something
         office.apply()
+        (office.machines / "a").unlink()  # and so would the colleague
         office.git("reset", "--hard")
         return f"(such as {edited[0]})" in laptop.run("check", "site.yml", code=None)
 
@@ -470,7 +473,7 @@ def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
         _, laptop, _ = team(warnings={"newer_commit": "error"}, watch=watch)
         output = laptop.run("watch", code=4)
         assert output.count("this checkout is behind: newer work was applied to a, b") == 1
-        assert "pending" not in output
+        assert "to apply" not in output
         assert "playbooks: 2 newer" in laptop.run("status")
         dark = laptop.machines / "dark-b"
         dark.touch()
@@ -493,7 +496,7 @@ async def test_reading_costs_no_script_and_writing_one(tmp_path, monkeypatch, ha
     site = ReviewedSite(tmp_path)
     tasks = {name: {"file": {"dest": "{{ root }}/" + name, "content": "x"}} for name in "pq"}
     site.playbook(tasks | ({"r": {**sh("true"), "on_change": ["q"]}} if has_handler else {}))
-    for writes in (9 if has_handler else 1, 0):  # a playbook's note is read again before a write
+    for writes in (5 if has_handler else 1, 0):
         scripts.reset_mock()
         assert (await site.run(settings={"processes": 1})).code == 0
         probe, *others = (call.args[1] for call in scripts.call_args_list)

@@ -126,9 +126,9 @@ def test_importing_playbook_shows_and_runs_a_due_handler(site, processes):
     )
     site.apply("--skip-tags", "late")
     site.run("check", "all.yml", "--exit-code", "--save", "seen", code=4)
-    assert "pending" in site.run("status")
+    assert "to apply" in site.run("status")
     site.run("apply", "--reviewed", "seen", "--processes", processes)
-    assert "pending" not in site.run("status")
+    assert "to apply" not in site.run("status")
     site.apply()
     assert site.read("log") == "rr"
 
@@ -302,10 +302,10 @@ def test_skipped_item_is_pending_only_while_it_can_run_and_is_reviewed_alone(sit
     loop = {**restart, "for_each": [*"abc"], "when": "item not in [skip, 'c']"}
     site.playbook(conf, loop, vars={"skip": "none"})
     site.apply("-e", "skip=b", "--processes", processes)
-    assert "pending" in site.run("status")
+    assert "to apply" in site.run("status")
     site.run("check", "site.yml", "--exit-code", "--save", "seen", code=4)
     site.run("apply", "--reviewed", "seen", "--processes", processes)
-    assert "pending" not in site.run("status")
+    assert "to apply" not in site.run("status")
     site.run("check", "site.yml", "--exit-code")
     site.apply()
     assert (site.read("one.log"), site.read("two.log")) == ("ab", "ab")

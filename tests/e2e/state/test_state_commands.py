@@ -195,7 +195,7 @@ def test_a_due_task_that_never_ran_is_unfinished_and_has_an_age(tmp_path):
     site.apply("--tags", "config")
     assert site.state_diff() == {"restart": ("unfinished", [])}
     row = site.run("status").splitlines()[1]
-    assert " pending " in row
+    assert " to apply " in row
     assert row.endswith("  1 change: restart")
 
 

@@ -603,9 +603,14 @@ watch_app() {
   done
   log "$name $fault, so it is restarted"
   cause=$fault_cause
-  [ "$window_grade" = overdue ] || return 0
-  log "$window_program had a window, or had loaded the library for one. If it is the exhibit, end the script with" \
-    "'exec PROGRAM' for a quicker restart. If it is only a tool, give the app a probe"
+  if [ "$window_grade" != overdue ]; then return
+  elif $had_own_window; then
+    log "$window_program had a window, and programs that had started less than $HANDOVER_S s before its end counted as" \
+      "the app. Make them apps of their own for a quicker restart"
+  else
+    log "$window_program had a window, or had loaded the library for one. If it is the exhibit, end the script with" \
+      "'exec PROGRAM' for a quicker restart. If it is only a tool, give the app a probe"
+  fi
 }
 
 # Root is closing the app, and reports if it has to kill it. Take over only if root has gone.
@@ -743,7 +748,7 @@ own_status() {
   echo "$verdict ${uptime:-null} $crashes $forgiven $((now - crashed)) $last_cause"
   case $verdict:$uptime in
     not-running:*) if enter_session; then problem="it has no launcher: run 'preflight-app start $name'"; fi ;;
-    starting:) problem=${problem:-waits for its next start} ;;
+    starting:) problem=${problem:-waits for its start} ;;
     starting:*) problem=${problem:-has been up for less than $HEALTHY_S s} ;;
   esac
   printf '%s\n' "$problem" | sed 's|//[^/]*@|//|' # without a password
@@ -1165,6 +1170,7 @@ END
   # The account wrote these, and some shells run commands that they find in arithmetic.
   case ${uptime#null}$crashes$forgiven$ago in '' | *[!0-9]*) verdict=not-running uptime=null crashes=0 forgiven=0 ;; esac
   case $verdict in *[!a-z-]*) verdict=not-running ;; esac
+  [ -e "$app/settings" ] || why="its first apply has not started it yet"
   [ "$verdict" != not-running ] || why=${why:-its account is not signed in}
   if is_blocked; then
     case $reason in

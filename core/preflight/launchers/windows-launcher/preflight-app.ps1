@@ -1479,7 +1479,7 @@ function Get-Verdict([object]$Status, [long]$Uptime) {
     }
     elseif ($Status.phase -eq 'windowless') { 'starting', 'has no window' }  # release 0.6.0
     elseif ($Status.phase -in 'waiting', 'loading' -and $Status.detail) { 'starting', $Status.detail }
-    elseif ($Status.phase -in $null, 'waiting') { 'starting', 'waits for its next start' }
+    elseif ($Status.phase -in $null, 'waiting') { 'starting', 'waits for its start' }
     elseif ($isYoung) { 'starting', "has been up for less than $HealthySeconds s" }
     elseif ($Status.phase -eq 'message-box') { 'healthy', 'keeps showing message boxes' }
     else { 'healthy', $Status.detail }
@@ -1548,7 +1548,7 @@ function Test-Health {
         $report, $isLate = (Get-Report), ((Get-Clock) -ge $deadline)
         if ($report.state -eq 'healthy' -and -not $report.reason) { return "$Name has been running for $($report.uptime_s) s" }
         if ($report.state -eq 'not-running' -and ($isLate -or (Get-Clock) -ge $BootSeconds)) { throw "$Name is not running: $($report.reason)" }
-        if ($isLate -and $report.reason -match '^(waits for its next|has been up)') { Exit-Unhealthy 'does not stay up' }
+        if ($isLate -and $report.reason -match '^(waits for its start$|has been up)') { Exit-Unhealthy 'does not stay up' }
         if ($report.state -eq 'unhealthy' -or $isLate) { Exit-Unhealthy $report.reason }
         Start-Sleep -Seconds 1
     }
