@@ -34,9 +34,9 @@ from preflight.notes.storage import (
     Note,
     Run,
     decode_note,
+    exchange,
     read_file,
     write_file,
-    write_unless_changed,
 )
 from preflight.warnings import NamedWarning, Warn
 
@@ -298,9 +298,7 @@ class NoteKeeper:
             if not (self.may_write and self._target) or (note := edit(self._note)) == self._note:
                 return
             name, encode = self._target.note_file, msgspec.json.encode
-            newer = await write_unless_changed(
-                self._target, name, encode(note), encode(self._stored)
-            )
+            newer = await exchange(self._target, name, encode(note), known=encode(self._stored))
             if newer:
                 note = edit(self._take_over(newer))
                 await write_file(self._target, name, encode(note))

@@ -93,26 +93,19 @@ def decode_note(text: str) -> Note:
 
 async def read_file(target: Target, name: str) -> str:
     """Return a file in the folder of the notes, or nothing if it cannot be read."""
-    return await _exchange(target, name, b"") or ""
+    return await exchange(target, name, b"") or ""
 
 
 async def write_file(target: Target, name: str, content: bytes) -> bool:
     """Replace a file in the folder of the notes, and return whether that worked."""
-    return await _exchange(target, name, content) is not None
+    return await exchange(target, name, content) is not None
 
 
-async def write_unless_changed(
-    target: Target, name: str, content: bytes, known: bytes
-) -> str | None:
-    """Replace a file unless it has another text than the ``known`` one. If so, return that text.
+async def exchange(target: Target, name: str, content: bytes, known: bytes = b"") -> str | None:
+    """Write the file, or without ``content`` return its text. Return ``None`` if that fails.
 
-    The result is empty if the file was written, and ``None`` if that failed.
+    A file with another text than the ``known`` one is not written, and that text is returned.
     """
-    return await _exchange(target, name, content, known)
-
-
-async def _exchange(target: Target, name: str, content: bytes, known: bytes = b"") -> str | None:
-    """Write the file, or without ``content`` read it. Return ``None`` if that fails."""
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
             if target.info.runtime_kind == "posix-shell":

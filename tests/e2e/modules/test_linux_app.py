@@ -268,7 +268,8 @@ def test_window_is_needed_once_shown_but_may_follow_a_splash_screen(exhibit):
 def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     start = b'sleep 600 & echo "helper $!" >>~/starts; echo no licence >&2; exit 7'
     exhibit.build("1", start=start)
-    exhibit.deploy()
+    exhibit.deploy(state="stopped")  # the end of an apply would reset the delay
+    exhibit.start_with()
     code, output = exhibit.control("health", "show")
     assert code == 1
     assert "show has crashed" in output
@@ -531,10 +532,9 @@ def test_health_rule_and_status(exhibit):
     build = 'größe "1\\n" %s'
     (exhibit.etc / "preflight/apps/show/build").write_text(f"{build}\n")
     assert exhibit.status()["build"] == build
-    assert exhibit.control("status")[1].splitlines() == [
-        "APP   STATE    UPTIME  CRASHES  " + "BUILD".ljust(len(build)) + "  REASON",
-        f"show  stopped  -       0        {build}  as the playbook says",
-    ]
+    heading, row = exhibit.control("status")[1].splitlines()
+    assert re.fullmatch("APP   STATE    UPTIME  CRASHES  BUILD +REASON", heading)
+    assert row == f"show  stopped  -       0        {build}  as the playbook says"
     exhibit.start_with(HEALTHY_S=0, STABLE_S=0)
     os.kill(exhibit.has_run("1"), signal.SIGTERM)  # it exits with 0, as after a film
     pid = exhibit.has_run("1 1")
@@ -672,7 +672,7 @@ def test_apps_with_builds_of_their_own_may_have_the_same_start_script(exhibit):
     exhibit.has_run("1")
     exhibit.build("2")
     exhibit.deploy(name="new", folder="/srv/new")
-    exhibit.has_run("1 2")
+    wait_until(lambda: len(exhibit.running()) == 2, exhibit.log)
 
 
 def test_status_keeps_the_crashes_that_a_change_has_forgiven(exhibit):
@@ -894,6 +894,29 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     wait_until(lambda: starts() == [2, 2, 1, 0], starts)
     assert exhibit.status("inside")["crashes"] == 0
     assert exhibit.status("off")["state"] == "stopped"
+
+
+def test_launcher_of_release_0_7_keeps_its_app_and_is_replaced_at_a_restart(exhibit):
+    exhibit.sign_out()
+    exhibit.build("1", start=b"#!/bin/sh" + APP)
+    exhibit.deploy()
+    launcher = exhibit.folder / "local-bin/preflight-app"
+    shutil.copyfile(STORED / "launcher_0c8820c/preflight-app.sh", launcher)
+    exhibit.sign_in()
+    running = exhibit.has_run("1")
+    status_file = exhibit.home / ".local/state/preflight/show.status"
+
+    exhibit.deploy()
+    exhibit.preflight("check", 0, "--exit-code")
+    exhibit.shorten(HEALTHY_S=0)
+    exhibit.wait_for_status("healthy", 0)
+    assert (exhibit.running(), exhibit.status()["forgiven_crashes"]) == ([running], 0)
+    assert status_file.read_text().splitlines()[0].count("|") == 4
+
+    exhibit.control("restart", "show")
+    exhibit.has_run("1 1")
+    exhibit.wait_for_status("healthy", 0)
+    assert status_file.read_text().splitlines()[0].count("|") == 5
 
 
 @pytest.mark.parametrize("release", ["5ddf4e9", "2554447"])

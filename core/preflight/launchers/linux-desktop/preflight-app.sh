@@ -342,7 +342,7 @@ follow_window() {
     if find_window "$members"; then find_window_owner "$members"; fi
   fi
   if [ -n "$window_pid" ]; then
-    [ -n "$window_opened" ] || log "$window_program has a window"
+    [ -n "$window_opened" ] || log "process $window_pid has a window ($window_program)"
     window_opened=${window_opened:-$now} window_lost=''
     if [ -z "$code" ] || $handed_over; then window_cause="its window closed"; fi
     if has_lasted "$window_opened" $HEALTHY_S; then only_splash=false; fi

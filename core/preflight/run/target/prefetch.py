@@ -24,6 +24,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.run.review.task_review import TaskReview
 from preflight.run.task.check_batching import (
     MAX_BATCH,
     Outcome,
@@ -151,6 +152,8 @@ class CheckPrefetcher:
         """
         if not (count and self._is_batchable(self._plan.tasks[index])):
             return
+        review = TaskReview()  # the task's own review comes in its turn
+        review.is_enforced = ctx.review.is_enforced
         for position in range(index + 1, min(index + 1 + count, len(self._plan.tasks))):
             if position - 1 in self._due_commands:
                 return
@@ -170,6 +173,7 @@ class CheckPrefetcher:
                 position,
                 inputs=self._resolved[position],
                 unapplied=ctx.unapplied,
+                review=review,
             )
             try:
                 checks = list(islice(task_run.prepare_checks(ctx.scope), room + 1))
