@@ -114,11 +114,11 @@ class HomeScreen(BaseScreen):
         notes = [Item([(f"◔ {text}…", "checking")]) for text in home.jobs.activities.values()]
         if home.overview.lacks_results:
             notes.append(Item([("◔ reading past runs…", "checking")]))
-        runs = home.overview.runs  # health checks show as a job, if home has started them
+        started = [run.started for run, is_live in home.overview.runs if is_live]
         if waiting := next(iter(home.overview.waiting.values()), None):
             text = f" A rollout {describe_wait(waiting)}: {self.key('home.last_run')} opens it "
             notes.append(Item([(text, "hit-now")]))
-        elif live := sum(is_live and not run.started.health_only for run, is_live in runs):
+        elif live := sum(not (each and each.health_only) for each in started):  # often home's own
             notes.append(Item([(f"◕ {pluralize(live, 'live run')}", "applying")], 1))
         if home.overview.targets and home.overview.exists and not home.jobs.activities:
             notes += [home.live.note()] if home.live.names or self.TAB == "targets" else []

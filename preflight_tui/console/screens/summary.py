@@ -78,7 +78,7 @@ class SummaryScreen(ConsoleScreen):
         entries = [*notes(self.store), *diagnostics.lines(self.store)]
         return [*entries, cancelled] if cancelled else entries
 
-    def _full_reason(self, problems: Sequence[summary.Problem]) -> list[Parts]:
+    def _full_reason(self, problems: Sequence[summary.ProblemRow]) -> list[Parts]:
         """Return the selected problem's full reason if the list truncates it.
 
         The result is padded to the longest reason, so the layout stays still as the selection
@@ -138,7 +138,7 @@ class SummaryScreen(ConsoleScreen):
         lines = map(text_of, [*result, *entries, *self._notes()])
         return "\n".join([head, *(line.rstrip() for line in lines)])
 
-    def selected(self) -> summary.Problem | None:
+    def selected(self) -> summary.ProblemRow | None:
         problems = summary.find_problems(self.store)
         selected = self.query_one("#problems", ListPane).selected
         return problems[selected] if 0 <= selected < len(problems) else None
