@@ -283,7 +283,9 @@ def describe_step(event: CancelStep) -> str:
             return cleanup_text(event)
         case TargetOpCancelled():
             outcome = f"stopped on the target by {event.how}"
-            if event.how == UNCONFIRMED:
+            if event.how == "exited":
+                outcome = "has ended on the target"
+            elif event.how == UNCONFIRMED:
                 outcome = "may still run on the target, which is not responding"
             pid = f", pid {event.pid}" if event.pid else ""
             return f"{event.op} {outcome}{pid}, {event.elapsed_ms:.0f} ms{survivors_text(event)}"

@@ -153,6 +153,11 @@ class Grid:
             self._insert(len(self.columns), Column(key, plain(name) or key, plain(module)))
         return self._column_of[key]
 
+    @property
+    def has_common_names(self) -> bool:
+        """Whether every task and action has the same name on all targets."""
+        return not self._name_overrides
+
     def name_on(self, row: int, column: int) -> str:
         """Return a task's name as rendered for one target."""
         task = self.columns[column]

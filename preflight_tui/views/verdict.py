@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from preflight.records.gallery import Screenshot
     from preflight.status.targets import TargetStatus
 
-BLANK = "blank"
+PICTURE_WORDS = _BLANK, _BLOCKED, _NO_PICTURE = "blank", "blocked", "no picture"
 
 
 class Verdict(NamedTuple):
@@ -35,7 +35,9 @@ def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
     if configuration is Configuration.FAILED:
         return Verdict(0, "✗", configuration.word, "error")
     if shot and shot.flat_colour:
-        return Verdict(1, "!", BLANK, "warning")
+        return Verdict(1, "!", _BLANK, "warning")
+    if shot and shot.error:  # as on a server, so the machine keeps its symbol
+        return Verdict(3, symbol, _BLOCKED if shot.is_blocked else _NO_PICTURE, "muted")
     if configuration in (Configuration.RUNNING, Configuration.PAUSED):
-        return Verdict(3, "◕", configuration.word, "muted")
-    return Verdict(3, symbol, condition.word, style)
+        return Verdict(4, "◕", configuration.word, "muted")
+    return Verdict(4, symbol, condition.word, style)

@@ -53,7 +53,7 @@ async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(t
         an_hour_later(live)
         assert not live.is_busy
         await ui.press("F", *"alpha", "enter", "r")
-        await ui.sees("live on 1 of 2")
+        await ui.sees("LIVE on 1 of 2")
         live.tick()
         assert not live.is_busy  # it rests
 
@@ -86,7 +86,7 @@ async def test_a_round_never_prompts():
         await ui.press("r")
         await ui.sees("Value of the secret variable pin")
         await ui.press(*"sesame-17", "enter")
-        await ui.sees("• live", "1 unhealthy")
+        await ui.sees("LIVE", "1 unhealthy")
         home.jobs.answers.clear()  # as after a run
         an_hour_later(home.live)
         await ui.until(lambda: not home.live.is_busy)
@@ -179,9 +179,9 @@ async def test_a_round_logs_in_once_to_each_machine(monkeypatch):
             live.tick()
             await ui.until(lambda: not live.is_busy)
     assert [sorted(logins) for logins in rounds] == [
-        [("lobby-1", "apps"), ("lobby-3", "apps")],
         [("lobby-1", "site.yml"), ("lobby-3", "site.yml")],
         [("lobby-1", "films.yml"), ("lobby-3", "apps")],
+        [("lobby-1", "apps"), ("lobby-3", "site.yml")],
     ]
 
 

@@ -109,6 +109,7 @@ class Live:
                 home.jobs.show_failure("The machines were not refreshed", result)
                 return
             commands.may_prompt, self._commands = False, commands
+            self._turns.clear()
             self._tried_at.update(dict.fromkeys(names, self.clock()))
             self.start(names)
 
@@ -132,7 +133,7 @@ class Live:
         """Refresh targets without waiting, because a run has just worked on them."""
         for name in names:
             self._tried_at.pop(name, None)
-            del self._turns[name]  # the run has renewed its health, but not its apps
+            self._turns[name] = -1  # the run has renewed its health, but not its apps
 
     async def _keep_ticking(self) -> None:
         while True:
@@ -174,15 +175,15 @@ class Live:
             home.redraw()
 
     def _whose_turn(self, checks: Mapping[str, Sequence[str]]) -> dict[str, list[str]]:
-        """Keep at most one playbook for each target. The apps have the first turn."""
+        """Keep at most one playbook for each target. The apps have the last turn."""
         choices: dict[str, list[str]] = {}
         for path, among in checks.items():
             for name in among:
-                choices.setdefault(name, [""]).append(path)
+                choices.setdefault(name, []).append(path)
         due: dict[str, list[str]] = {}
         for name, paths in choices.items():
-            if path := paths[self._turns[name] % len(paths)]:
-                due.setdefault(path, []).append(name)
+            if (turn := self._turns[name] % (len(paths) + 1)) < len(paths):
+                due.setdefault(paths[turn], []).append(name)
         return due
 
     async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import math
 import time
+from collections import Counter
 from collections.abc import Sequence
 from typing import ClassVar
 
@@ -32,7 +33,7 @@ from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import Item, Parts
 from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.verdict import BLANK, Verdict, verdict_of
+from preflight_tui.views.verdict import PICTURE_WORDS, Verdict, verdict_of
 
 _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
@@ -310,8 +311,8 @@ class WallScreen(Dialog[None]):
         title += totals["health"]
         if failed := [item for item in totals["playbooks"] if item.parts[0][1] == "error"]:
             title.append(Item([("playbooks ", "muted"), *failed[0].parts], 1))
-        if blank := sum(verdict.word == BLANK for verdict in self._verdicts.values()):
-            title.append(Item([(f"{blank} {BLANK}", "warning")], 1))
+        words = Counter(verdict.word for verdict in self._verdicts.values())
+        title += [Item([(f"{words[w]} {w}", "warning")], 2) for w in PICTURE_WORDS if words[w]]
         notes = [Item([("capturing…", "checking") if self._busy else ("live", "muted")])]
         if jobs := self._home.jobs.activities.values():
             notes = [Item([(f"◔ {text}…", "checking")]) for text in jobs]

@@ -79,11 +79,17 @@ class Layout(NamedTuple):
     columns: int
 
 
-def allocate_widths(width: int, longest: int, columns: int, left: int) -> Layout:
-    """Lay out ``columns`` tasks, scrolled as close to column ``left`` as possible."""
+def allocate_widths(
+    width: int, longest: int, columns: int, left: int, *, has_names: bool = False
+) -> Layout:
+    """Lay out ``columns`` tasks, scrolled as close to column ``left`` as possible.
+
+    ``has_names`` means that each task has one name for all targets, which can be its heading.
+    """
     name = max(_MIN_NAME_CELLS, min(longest, _NAME_CELLS))
     available = max(_MIN_SYMBOL_CELLS, width - name - _GAP_CELLS - min(_STATUS_CELLS, width // 2))
-    step = _widest_step(columns, min(available, _MAX_PADDED_CELLS))
+    named = _NAMED_STEPS if has_names and width >= 2 * _STATUS_CELLS else ()
+    step = _widest_step((*named, 3, 2), columns, min(available, _MAX_PADDED_CELLS))
     shown = max(0, min(columns, available // step))
     first = max(0, min(left, columns - shown))
     spare = available - shown * step
@@ -91,9 +97,9 @@ def allocate_widths(width: int, longest: int, columns: int, left: int) -> Layout
     return Layout(name, step, first, shown)
 
 
-def _widest_step(columns: int, available: int) -> int:
+def _widest_step(steps: Sequence[int], columns: int, available: int) -> int:
     """Return the widest cell with which all columns fit, or 1 if they must scroll."""
-    return next((step for step in (*_NAMED_STEPS, 3, 2) if columns * step <= available), 1)
+    return next((step for step in steps if columns * step <= available), 1)
 
 
 def column_numbers(numbers: Sequence[int], step: int) -> str:
@@ -153,7 +159,7 @@ class Matrix(Pane, can_focus=True):
         self._top = 0
         self._left = 0
         self._viewport = Size(0, 0)
-        self._shape: tuple[int, int, int, int] | None = None
+        self._shape: tuple[int, ...] | None = None
         self._widths = allocate_widths(0, 0, 0, 0)
         self._names: list[str] = []
         self._problems: list[int] = []  # the positions of the targets that have one
@@ -171,7 +177,7 @@ class Matrix(Pane, can_focus=True):
             if dirty is not None:
                 dirty = dirty | {cursor[0], self.cursor[0]}
             self.cursor = cursor
-        old_view = self.order, self._top, self._left
+        old_view = self.order, self._top, self._left, self._widths
         self.order = target_order(self.store, self.sorting)
         if self.filter_text:
             filtered_rows = set(self.filtered_rows)
@@ -183,7 +189,7 @@ class Matrix(Pane, can_focus=True):
         if (alert := self._unseen_problems()) != self._alert:
             self._alert = alert
             self.repaint_rows([self._viewport.height - 1])
-        if dirty is None or old_view != (self.order, self._top, self._left):
+        if dirty is None or old_view != (self.order, self._top, self._left, self._widths):
             self.repaint_rows(range(self._viewport.height))
             return
         visible = self.order[self._top : self._top + self._rows]
@@ -386,13 +392,15 @@ class Matrix(Pane, can_focus=True):
         """Recompute the layout if the size, targets, tasks or scroll position changed."""
         grid, count = self.store.grid, len(self.store.outline.cells)
         self._viewport = self.size
-        shape = (self._viewport.width, len(grid.rows), count, self._left)
+        shape = (self._viewport.width, len(grid.rows), count, self._left, grid.has_common_names)
         if shape != self._shape:
             names = [row.name for row in grid.rows]
             longest = max(map(cell_width, names), default=6)
             before = (len(self._names), self._widths.name)
             self._shape = shape
-            self._widths = allocate_widths(self._viewport.width, longest, count, self._left)
+            self._widths = allocate_widths(
+                self._viewport.width, longest, count, self._left, has_names=grid.has_common_names
+            )
             if before != (len(names), self._widths.name):  # not needed for mere scrolling
                 self._names = abbreviate(names, self._widths.name)
 

@@ -174,7 +174,8 @@ def test_an_unknown_pid_is_left_out() -> None:
     event = TargetOpCancelled(
         target="web", task="t1", op="exec", pid=0, how="unconfirmed", elapsed_ms=140
     )
-    assert [row.text for row in log_rows(event)] == ["exec: unconfirmed in 140 ms"]
+    (row,) = log_rows(event)
+    assert row.text == "exec may still run on the target, which is not responding, 140 ms"
 
 
 @pytest.mark.parametrize(
@@ -193,7 +194,7 @@ def test_log_and_cancel_steps_describe_survivors_identically(
         target="web", task="t1", op="exec", pid=9, how=how, elapsed_ms=140, survivors=survivors
     )
     (row,) = log_rows(event)
-    assert row.text.endswith(end)
+    assert row.text.endswith(f", pid 9,{end.partition(' in')[2]}")
     store, _ = recorded([])
     started = TaskStarted(target="web", task="t1", name="n", module="m", index=0, phase="apply")
     requested = CancelRequested(path="web/t1", by="operator", target="web", task="t1")
