@@ -81,6 +81,9 @@ async def test_a_round_never_prompts():
         home = ui.app.home
         home.choices.variables[str(home.folder / "site.yml")] = ["pin"]
         home.live.start(["alpha"])
+        await ui.sees("1 online")  # the first round finds that it answers
+        await ui.until(lambda: not home.live.is_busy)
+        an_hour_later(home.live)
         await ui.sees("no longer live: r tries again")
         assert home.is_visible
         await ui.press("r")

@@ -44,7 +44,17 @@ def blocking_errors(prepared: Prepared) -> list[Problem]:
     )
     undefined += items_in_names(prepared.playbook, prepared.plans)
     params = param_errors(prepared, conditional_sources=True)
-    return [*undefined, *template_problems(files), *params]
+    return [*undefined, *template_problems(files), *params, *_unasked_placeholder(prepared)]
+
+
+def _unasked_placeholder(prepared: Prepared) -> list[Problem]:
+    """Keep a playbook that is meant for the machines from the controller of a new project."""
+    project = prepared.project
+    is_chosen = prepared.request.targets or any(file.targets for file in prepared.playbook.files)
+    if is_chosen or not project.has_only_placeholders:
+        return []
+    fix = "add one with n in preflight-tui, or in preflight.yml; to change this computer instead"
+    return [Problem(f"the inventory has no machine yet: {fix}, pass -t {project.hosts[0].name}")]
 
 
 def _ask_about_become(prepared: Prepared) -> None:

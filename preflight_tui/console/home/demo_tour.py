@@ -80,7 +80,7 @@ class Tour:
         if not screens or run is None:
             if self.has_rolled_out:
                 return 1, "One screen went black, so the rollout stopped. {wall.back} shows why."
-            return 1, "24 simulated kiosks. A new exhibit is rolling out, to one screen first."
+            return 1, "A new exhibit is rolling out to these kiosks, one screen first."
         screen, repair = screens[-1], self._next_repair()
         part = 3 if self._has_opened else 2
         if isinstance(screen, HomeScreen):

@@ -164,7 +164,6 @@ class Live:
         others = [name for name in names if name not in without_root]
         checks = self._whose_turn(await self._checks_for(self._commands, others))
         checked = {name for among in checks.values() for name in among}
-        self._turns.update(others)
         result = await self._read_apps(self._commands, [n for n in others if n not in checked])
         if not result.code:
             result = await self._check(self._commands, checks)
@@ -184,6 +183,7 @@ class Live:
         for name, paths in choices.items():
             if (turn := self._turns[name] % (len(paths) + 1)) < len(paths):
                 due.setdefault(paths[turn], []).append(name)
+        self._turns.update(choices.keys())
         return due
 
     async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:

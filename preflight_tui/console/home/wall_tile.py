@@ -108,6 +108,8 @@ def _detect_graphics(app: Console) -> None:
 def _picture(app: Console, image: Image.Image) -> Widget:
     """Return a widget that draws with Sixel, Kitty graphics, half blocks or shades."""
     if "textual_image.widget" not in sys.modules and not app.is_headless:
+        if os.isatty(1) and not all(os.get_terminal_size(1)):  # textual-image divides by it
+            return Static("the terminal has no size: set one with stty", markup=False)
         _detect_graphics(app)
     from textual_image import widget
 

@@ -55,10 +55,13 @@ def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
         file.touch()
     playbook = f"tasks:\n  - sync: {{src: films, dest: {film.parent}, delete: true}}\n"
     (tmp_path / "site.yml").write_text(playbook)
-    result = preflight(tmp_path, "apply", "site.yml")
+    result = preflight(tmp_path, "apply", "site.yml", "-t", "all")
     assert (result.code, film.exists()) == (1, True)
     fix = re.search(r"--ignore-warning \w+", result.out)[0].split()
-    assert (preflight(tmp_path, "apply", "site.yml", *fix).code, film.exists()) == (0, False)
+    assert (preflight(tmp_path, "apply", "site.yml", "-t", "all", *fix).code, film.exists()) == (
+        0,
+        False,
+    )
 
 
 @pytest.mark.parametrize(("module", "name"), [("sync", ""), ("file", "/.env")])
@@ -70,6 +73,6 @@ def test_new_project_does_not_publish_a_private_file(tmp_path, module, name):
     (tmp_path / "web/.env").touch(0o600)
     task = {module: {"src": f"web{name}", "dest": f"{tmp_path}/shown{name}"}}
     (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task]}))
-    result = preflight(tmp_path, "apply", "site.yml")
+    result = preflight(tmp_path, "apply", "site.yml", "-t", "this-machine")
     assert (result.code, "private_source" in result.out) == (1, True)
     assert not any((tmp_path / "shown").iterdir())

@@ -63,7 +63,7 @@ SUBSTITUTIONS = {
     "COMMAND": "apply",
 }
 
-QUIT_DEMO = (130, "Each row is a kiosk at work", "q", "Cancel the run and quit", "C")
+QUIT_DEMO = (1, "so the rollout stopped", "q", "shows where and why", "q")
 
 INTERACTIVE = {
     "uv run preflight-tui demo": QUIT_DEMO,

@@ -435,7 +435,7 @@ public class AppWindow {
     IntPtr Screen() { return MonitorFromWindow(Handle, NearestScreen); }  // of a minimised window, the one that it was on
 
     bool CoversScreen() {
-        int[] info = new int[10];  // MONITORINFO: its size in bytes, and then the screen's edges
+        int[] info = new int[10];  // MONITORINFO: its size in bytes, and then the edges of the screen
         info[0] = 4 * info.Length;
         return GetMonitorInfoW(Screen(), info) && Area >= (long)(info[3] - info[1]) * (info[4] - info[2]);
     }

@@ -11,7 +11,6 @@ from preflight.errors import ConfigError, Problem
 from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.loader import Project, parse_selection, select, split_selectors
 from preflight.project.playbook.model import Playbook, PlaybookFile, TaskSpec
-from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import merge_into
 from preflight.warnings import NamedWarning, Warn
 
@@ -43,12 +42,6 @@ class PlaybookTargets:
 
     def select(self, selectors: Sequence[str]) -> list[Host]:
         """Return the playbook's hosts, narrowed by ``-t``. Raises :class:`ConfigError`."""
-        if not self._named and not selectors and self._project.has_only_placeholders:
-            name = self._project.hosts[0].name
-            raise ConfigError(
-                "the inventory has no machine yet: add one with n in preflight-tui, or in "
-                f"{CONFIG_NAME}; to change this computer instead, pass -t {name}"
-            )
         if not self._named:
             return select(self._project, selectors)
         if self.problems:

@@ -170,7 +170,6 @@ class RecordingReview(TaskReview):
         details += as_written(inputs, mask) if findings.unchecked else []
         details += sorted(line for item in findings.changing.values() for line in item.omitted)
         shown = {path for item in findings.changing.values() for path in item.shown}
-        is_one_file = inputs.spec.module == "file"  # nothing can be put into that
         outlook = Outlook(
             waits_for=pending.latest(self._waits_for),
             intent=intent,
@@ -179,6 +178,6 @@ class RecordingReview(TaskReview):
             needs=pending.latest(pending.needed_by(inputs.spec)),
             deletes=sorted(findings.deleted - shown),
             behind_links=findings.behind_links,
-            may_delete=bool(self._waits_for and findings.effects.deletions) and not is_one_file,
+            may_delete=bool(self._waits_for and findings.effects.deletions),
         )
         return None if outlook == Outlook() else outlook

@@ -115,7 +115,8 @@ async def test_short_film_is_staged_after_a_cut(bench, task, cut_once, monkeypat
         with pytest.raises(TargetUnreachable, match="resumes in the next run"):
             await bench.apply("file", **file)
     await bench.apply("file", **file)
-    assert plain_uploads == [file["dest"]]
+    # After a cut in the same run, a second plain upload only removes what the first has left.
+    assert plain_uploads == [file["dest"]] * (1 if gives_up else 2)
     assert os.listdir(task["dest"]) == ["new.mp4"]
     assert (bench.folder / "dest/new.mp4").read_bytes() == FILM
 
@@ -240,7 +241,7 @@ async def test_saved_page_never_goes_live_without_its_new_file(bench, task, monk
         await bench.apply("sync", **task)
         assert read_tree(dest) == old | saved | {"js": None, "new.mp4": FILM}
     else:
-        with pytest.raises(ModuleError, match="html changed while it was sent"):
+        with pytest.raises(ModuleError, match=r"js/new\.js appeared .* nothing was replaced"):
             await bench.apply("sync", **task)
         assert (dest / "index.html").read_bytes() == b"old.js"
 
