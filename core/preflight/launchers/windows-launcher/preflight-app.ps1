@@ -442,8 +442,14 @@ public class AppWindow {
 
     bool IsFullScreen() { return !IsDesktop() && (style & Caption) != Caption && CoversScreen(); }
 
-    // A window is disabled while it waits for a dialog.
-    public bool AskToClose() { return (style & Disabled) == 0 && PostMessageW(Handle, CloseMessage, IntPtr.Zero, IntPtr.Zero); }
+    // Wait at most so long until the window has handled the request. One that waits for a dialog is disabled.
+    public bool AskToClose(int milliseconds) {
+        if ((style & Disabled) != 0) return false;
+        if (milliseconds == 0) return PostMessageW(Handle, CloseMessage, IntPtr.Zero, IntPtr.Zero);
+        IntPtr result;
+        SendMessageTimeoutW(Handle, CloseMessage, IntPtr.Zero, null, 0, milliseconds, out result);
+        return true;
+    }
 
     // Only the window in front is asked, because Windows keeps unseen ones that fill the screen.
     public void RestoreUnlessCovering() {
@@ -710,11 +716,15 @@ function Wait-Closed([int]$Seconds, [scriptblock]$Remaining) {
     while ((& $Remaining) -and $waited.Elapsed.TotalSeconds -lt $Seconds) { Start-Sleep -Milliseconds 100 }
 }
 
-# Return the IDs of the processes that were asked, through each of their windows.
+# Return the IDs of the processes that were asked, through each of their windows in turn.
+# So stop_timeout begins with the last window, after which an app usually saves.
 # A console is left to Ctrl+C, since closing it gives its programs no time to save.
 function Close-Window([object[]]$Processes) {
     $windows = [Preflight.AppWindow]::Of([int[]]@($Processes | ForEach-Object { $_.Id }))
-    $windows | Where-Object { $_.AskToClose() } | ForEach-Object { $_.ProcessId }
+    $last, $milliseconds = ($windows | Select-Object -Last 1), (1000 * [Math]::Min((Get-StopTimeout), $CloseSeconds))
+    foreach ($window in $windows) {
+        if ($window.AskToClose($(if ($window -eq $last) { 0 } else { $milliseconds }))) { $window.ProcessId }
+    }
 }
 
 # The sender of Ctrl+C has to leave its console, which would end the launcher's scheduled task.
