@@ -114,7 +114,7 @@ async def test_an_open_home_screen_follows_the_watcher(tmp_path):
         await ui.sees("1 up to date")
 
 
-async def test_a_state_from_before_a_run_stays_greyed_out_until_the_new_one_is_known(tmp_path):
+async def test_a_machine_is_loading_after_a_run_until_its_new_state_is_known(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
     async with home() as ui:
@@ -174,6 +174,18 @@ async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet()
         app.start_run(["apply", "site.yml", "-t", "here"])
         await ui.until(lambda: not app.at_home and app.store.grid.finished)
         assert app.store.grid.finished.exit_code == 130
+
+
+async def test_apply_names_an_error_of_other_machines_and_still_runs():
+    Path("preflight.yml").write_text(
+        "inventory: {hosts: [{name: a, transport: local, vars: {page: x}}, "
+        "{name: b, transport: local}]}"
+    )
+    async with home() as ui:
+        await ui.press("F", *"!b", "enter", "A")
+        await ui.sees("It has 1 error", "Apply to 1 machine")
+        await ui.press("y")
+        await ui.sees("FINISHED", "1 changed")
 
 
 async def test_apply_needs_a_confirmation_and_never_widens_the_choice():

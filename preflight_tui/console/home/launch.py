@@ -179,10 +179,6 @@ def _start(
     if verb != "apply":
         app.start_run(command)
         return
-    if errors := home.reports.get(playbook, Report()).errors:
-        problem = f"{home.playbook_label(playbook)} has {pluralize(len(errors), 'error')}"
-        app.notify(f"{problem}: {one_line(errors[0].message)}", severity="error")
-        return
     line = shlex.join(["preflight", *command])
     named = ["apply", path, *home.target_args(names, by_name=True), *flags]
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
@@ -192,6 +188,9 @@ def _start(
     scope += [*_waves_line(home, rollout, names), *cautions(home, names)]
     variables = home.choices.variables.get(playbook, ())
     scope += variable_notes(home.folder, Path(playbook), names, variables)
+    if errors := home.reports.get(playbook, Report()).errors:  # they may concern other machines
+        problem = f"It has {pluralize(len(errors), 'error')}: {one_line(errors[0].message)}"
+        scope.append([(problem, "error")])
     if left_out:
         scope.append([(f"The playbook is not for {join_names(list(left_out))}.", "warning")])
     answers = [
