@@ -27,7 +27,7 @@ case $browser in
     # Suppress the prompts that would cover the page. After an automatic sign-in, the keyring is
     # locked and would ask for a password.
     set -- --kiosk --no-first-run --no-default-browser-check --noerrdialogs --password-store=basic \
-      --disable-session-crashed-bubble --hide-crash-restore-bubble \
+      --disable-session-crashed-bubble --hide-crash-restore-bubble --disable-features=Translate \
       --disable-search-engine-choice-screen
     # Otherwise a film with sound waits for a touch. Firefox has a policy for this.
     set -- "$@" --autoplay-policy=no-user-gesture-required

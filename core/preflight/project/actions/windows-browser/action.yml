@@ -35,6 +35,7 @@ tasks:
     registry:
       path: HKLM:\SOFTWARE\Policies\{{ 'Microsoft\\Edge' if 'edge' in browser | lower else 'Google\\Chrome' if 'google' in browser | lower or browser == 'chrome' else 'Chromium' }}
       values: {TranslateEnabled: 0}
+      if_denied: warn
 
   - name: Write the browser settings
     file:

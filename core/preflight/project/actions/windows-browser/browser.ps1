@@ -26,7 +26,7 @@ $arguments = @(
     "--user-data-dir=$data", '--disable-background-mode'
     # Suppress the prompts that would cover the page.
     '--no-first-run', '--no-default-browser-check', '--noerrdialogs', '--hide-crash-restore-bubble'
-    '--disable-search-engine-choice-screen'
+    '--disable-search-engine-choice-screen', '--disable-features=Translate'
     # Otherwise a film with sound waits for a touch.
     '--autoplay-policy=no-user-gesture-required'
 )
