@@ -52,7 +52,7 @@ _GOALS = {
     ("mixed", 50, "first"): {"Preflight 1.0": 1.3, "pyinfra": 2.5},
     ("mixed", 50, "second"): {"Preflight 1.0": 2.5, "pyinfra": 4.0},
     ("exhibit", 2, "first"): {"Preflight 1.0": 1.0},
-    ("exhibit", 50, "first"): {"Preflight 1.0": 1.3},
+    ("exhibit", 50, "first"): {"Preflight 1.0": 1.2},
     ("pictures", 50, "first"): {"Preflight 1.0": 1.2},
     ("pictures", 50, "second"): {"Preflight 1.0": 1.5},
     ("folders", 0, "second"): {

@@ -57,11 +57,11 @@ for n in range(8):
     if n % 2: server.shell(commands=f"touch {root}/seen-{n}")
 """,
     "exhibit": """
-files.directory(path=root)
-for n in range(5):
-    files.put(src=f"{n}.jpg", dest=f"{root}/{n}.jpg")
-    for side in "ab": files.put(src=StringIO(text), dest=f"{root}/{n}{side}.conf")
-    server.shell(commands=f"test -e {root}/done-{n} || touch {root}/done-{n}")
+for n in range(4):
+    files.directory(path=f"{root}/{n}")
+    files.put(src=f"{n}.jpg", dest=f"{root}/{n}/picture.jpg")
+    for side in "abc": files.put(src=StringIO(text), dest=f"{root}/{n}/{side}.conf")
+    server.shell(commands=f"test -e {root}/{n}/done || touch {root}/{n}/done")
 """,
     "varied": """
 for n in range(3): files.directory(path=f"{root}/{n}", mode="755")
@@ -73,7 +73,7 @@ for n in range(3): files.template(src="conf.j2", dest=f"{root}/2/{n}.conf", mode
 }
 
 _TEXT = "setting = a value that fills the line up to its 64th character.\n" * 32  # 2 kB
-_PICTURE_KB = {"pictures": (120, 20, 600, 60, 1500, 250, 40, 900), "exhibit": (750,) * 5}
+_PICTURE_KB = {"pictures": (120, 20, 600, 60, 1500, 250, 40, 900), "exhibit": (750,) * 4}
 
 
 @dataclass(frozen=True)
@@ -84,7 +84,7 @@ class Job:
     - ``varied``: templates, line edits, links, loops, modes and ``become``, for each target.
     - ``pictures``: 8 pictures of 20 kB to 1.5 MB, each followed by a file of 2 kB, and after every
       second one a command that always runs, for each target.
-    - ``exhibit``: 5 pictures of 750 kB, each followed by two files of 2 kB and a command with
+    - ``exhibit``: four times a folder, a picture of 750 kB, three files of 2 kB and a command with
       ``creates``, for each target.
     - ``folders``: 20 folders, which all targets share.
     """
@@ -180,11 +180,12 @@ def _picture_tasks(root: str) -> list[dict[str, object]]:
 
 
 def _exhibit_tasks(root: str) -> list[dict[str, object]]:
-    tasks: list[dict[str, object]] = [{"directory": {"path": root}}]
+    tasks: list[dict[str, object]] = []
     for number in range(len(_PICTURE_KB["exhibit"])):
-        name, marker = f"{root}/{number}", f"{root}/done-{number}"
-        tasks.append({"file": {"dest": f"{name}.jpg", "src": f"{number}.jpg"}})
-        tasks += [{"file": {"dest": f"{name}{side}.conf", "content": _TEXT}} for side in "ab"]
+        folder, marker = f"{root}/{number}", f"{root}/{number}/done"
+        tasks.append({"directory": {"path": folder}})
+        tasks.append({"file": {"dest": f"{folder}/picture.jpg", "src": f"{number}.jpg"}})
+        tasks += [{"file": {"dest": f"{folder}/{side}.conf", "content": _TEXT}} for side in "abc"]
         tasks.append({"shell": {"cmd": "touch", "args": [marker], "creates": marker}})
     return tasks
 
