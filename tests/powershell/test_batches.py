@@ -4,6 +4,7 @@ import asyncio
 import os
 import random
 import shutil
+from unittest import mock
 
 import pytest
 from msgspec import structs
@@ -13,9 +14,13 @@ from preflight.interfaces.target import Script
 from preflight.modules.windows.support import scripted
 from preflight.run.target import prefetch
 from preflight.run.task import check_batching, task_run
+from preflight.targets.ssh.shell import RemoteShell
 from tests.support.builtin_run import run_tasks
 from tests.support.folders import read_tree
 from tests.support.modules import CountedTarget
+from tests.support.ssh_fixtures import folder as folder
+from tests.support.ssh_fixtures import servers as servers
+from tests.support.ssh_fixtures import ssh_target
 from tests.support.waiting import wait_until
 from tests.support.windows.modules import RecordingTarget
 from tests.support.windows.targets import shares_powershell
@@ -41,6 +46,7 @@ class Borrowed(RecordingTarget):
 @pytest.fixture(autouse=True)
 def patient_batches(monkeypatch):
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    monkeypatch.setattr(check_batching, "_PREPARE_S", None)
 
 
 def random_task(rng, root, *, windows):
@@ -69,14 +75,23 @@ def random_task(rng, root, *, windows):
 
 
 @pytest.mark.parametrize("seed", range(12))
-@pytest.mark.parametrize("system", ["posix", "windows"])
+@pytest.mark.parametrize("system", ["posix", "ssh", "windows"])
 async def test_batching_changes_no_result(
-    shared_target, machine, tmp_path, monkeypatch, system, seed
+    shared_target, machine, servers, folder, tmp_path, monkeypatch, system, seed
 ):
+    """Over SSH and on Windows, checks also travel with the change before them."""
     rng, windows = random.Random(seed), system == "windows"
-    root = machine.path(r"C:\Show") if windows else tmp_path / "root"
+    root = machine.path(r"C:\Show") if windows else folder / "root"
     tasks = [random_task(rng, "C:/Show" if windows else root, windows=windows) for _ in range(14)]
     rng.choice(tasks[10:])["cancelled"] = True
+    scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
+    monkeypatch.setattr(RemoteShell, "run", scripts)
+    targets = {
+        "posix": (CountedTarget, lambda target: target.exec_count),
+        "ssh": (lambda: ssh_target(servers.get()), lambda _: scripts.call_count),
+        "windows": (lambda: Borrowed(shared_target), lambda target: len(target.calls)),
+    }
+    new_target, count_trips = targets[system]
 
     async def run(*, dry_run):
         machine.reset()
@@ -84,15 +99,17 @@ async def test_batching_changes_no_result(
         (root / "folder").mkdir(parents=True)
         (root / "file").write_text("x")
         os.utime(root / "file", (0, 0))
-        target, events = Borrowed(shared_target) if windows else CountedTarget(), []
+        for path in (root, *root.iterdir()):
+            path.chmod(0o777)  # SSH logs in to another account
+        scripts.reset_mock()
+        target, events = new_target(), []
         await run_tasks(target, tmp_path, *tasks, dry_run=dry_run, sink=events.append)
         results = [
             structs.replace(event, seq=0, ts="", **dict.fromkeys(timed_fields(event)))
             for event in events
             if isinstance(event, TaskFinished | ItemFinished)
         ]
-        trips = len(target.calls) if windows else target.exec_count
-        return (results, read_tree(root), machine["registry"]), trips
+        return (results, read_tree(root), machine["registry"]), count_trips(target)
 
     batched = [await run(dry_run=dry_run) for dry_run in (True, False)]
     for module in (prefetch, task_run):
@@ -127,6 +144,17 @@ async def test_each_change_is_one_call_and_all_checks_are_one(shared_target, mac
     assert first.calls == ["batch", *changes]  # the file's upload brings its verification
     finished = await run_tasks(second, tmp_path, *tasks)
     assert ([task.status for task in finished], second.calls) == (["ok"] * 4, ["batch"])
+
+
+async def test_next_check_travels_with_a_change(shared_target, machine, tmp_path):
+    """Each task undoes the one before it, so a check that ran early would find nothing to do."""
+    show, script = {"path": r"C:\Show"}, {"script": r"New-Item -Type Directory C:/Show"}
+    remove = {"directory": show | {"ensure": "absent"}}
+    tasks = {"directory": show}, remove, {"powershell": script}, remove, {"directory": show}
+    target = Borrowed(shared_target)
+    finished = await run_tasks(target, tmp_path, *tasks)
+    assert [task.status for task in finished] == ["changed"] * 5
+    assert target.calls.count("batch") == 1
 
 
 async def test_own_guard_runs_only_in_its_turn(shared_target, machine, tmp_path):
@@ -186,3 +214,24 @@ async def test_cancel_stops_a_batch(shared_target, machine, tmp_path, folder_che
     await asyncio.wait([run])
     (finished,) = await run_tasks(Borrowed(shared_target), tmp_path, setting(1))
     assert finished.status == "changed"  # so the agent is free, and nothing was changed before
+
+
+async def test_hanging_check_holds_back_neither_the_change_before_it_nor_a_cancel(
+    shared_target, machine, tmp_path, folder_check
+):
+    folder_check("Start-Sleep 600")
+    tasks = {"powershell": {"script": "'done'"}}, {"directory": {"path": r"C:\Show"}}
+    events = []
+    run = asyncio.create_task(
+        run_tasks(Borrowed(shared_target), tmp_path, *tasks, sink=events.append)
+    )
+
+    def statuses():
+        return [event.status for event in events if isinstance(event, TaskFinished)]
+
+    await asyncio.to_thread(wait_until, statuses)
+    assert statuses() == ["changed"]
+    run.cancel()
+    await asyncio.wait([run])
+    (finished,) = await run_tasks(Borrowed(shared_target), tmp_path, setting(1))
+    assert finished.status == "changed"  # so the agent is free

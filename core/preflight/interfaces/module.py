@@ -3,8 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Generator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import (
+    AsyncGenerator,
+    Awaitable,
+    Callable,
+    Collection,
+    Generator,
+    Mapping,
+    Sequence,
+)
+from contextlib import asynccontextmanager, contextmanager
 from pathlib import Path
 from typing import NamedTuple, Protocol, cast, runtime_checkable
 
@@ -21,6 +29,7 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import WarningGate, warning_event
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch
+from preflight.interfaces.next_checks import NextChecks, offering
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -220,6 +229,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_warning: Callable[[NamedWarning], None] | None = None  # if set, replaces their reporting
     join_batch: JoinBatch | None = None  # set while checks share a round trip
     batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
+    next_checks: NextChecks | None = None  # they may travel with the change
+    may_send: bool = True  # false for a check that is only asked what it would send
 
     def __repr__(self) -> str:
         """Leave out the fields, which include a password."""
@@ -295,11 +306,13 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         env: Mapping[str, str] | None = None,
         stream: bool = False,
         short: bool = False,
+        is_change: bool = False,
         keep_bytes: int = DEFAULT_KEEP_BYTES,
     ) -> ExecResult:
         """Run a script on the target; with ``stream``, its lines become task output.
 
-        See :meth:`preflight.interfaces.target.Target.exec` for ``short``.
+        See :meth:`preflight.interfaces.target.Target.exec` for ``short``. The next checks travel
+        with a script that ``is_change``. One that is streamed counts as a change.
         """
         if self.join_batch is not None and short and not (stdin or env or stream):
             answer = await self.join_batch(script)
@@ -312,7 +325,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
                 self.on_lost_command(report.operation_id)
 
         try:
-            with bind_kill_event(self.scope.kill):
+            async with self._request(is_change=is_change or stream):
                 return await self.target.exec(
                     script,
                     stdin=stdin,
@@ -342,7 +355,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             answer = await self.join_batch(Call(script, params))
             if isinstance(answer, dict):
                 return answer
-        with bind_kill_event(self.scope.kill):
+        async with self._request(is_change=stream):
             return await self.target.call(
                 script,
                 params,
@@ -351,9 +364,19 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
                 become=self.become,
             )
 
+    @asynccontextmanager
+    async def _request(self, *, is_change: bool) -> AsyncGenerator[None]:
+        if not self.may_send:
+            raise TargetError("this request has to wait for its turn")
+        async with offering(self.next_checks, is_change=is_change):
+            with bind_kill_event(self.scope.kill):
+                yield
+
     @contextmanager
     def transfer(self, path: str) -> Generator[Meter]:
         """Limit the bandwidth of the uploads in the block, and report their progress."""
+        if self.next_checks is not None:
+            self.next_checks.fetch = None  # the upload outdates their answer
         meter = Meter(self.transfers, self.report_kill)
 
         def report(rate: float) -> None:
@@ -391,9 +414,10 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         """Write a file, and return the answer to ``query`` if it could run in that round trip."""
         if not (query and hasattr(self.target, "put_file_then")):  # isinstance is slow
             return await self.put_file(path, data, mode=mode)
-        with self.transfer(path):
-            target = cast("ChainingTarget", self.target)
-            return await target.put_file_then(path, data, query, mode=mode, become=self.become)
+        target = cast("ChainingTarget", self.target)
+        async with self._request(is_change=True):
+            with self.transfer(path):
+                return await target.put_file_then(path, data, query, mode=mode, become=self.become)
 
     async def put_folder(self, path: str, source: str, names: Sequence[str]) -> None:
         """Write a new folder on the target; see :class:`FolderTarget`."""

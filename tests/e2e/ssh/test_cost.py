@@ -14,6 +14,7 @@ import pytest
 from preflight.modules.transfers.delta.sender import Sender
 from preflight.notes.changes import file_prefix
 from preflight.notes.storage import write_file
+from preflight.run.target import prefetch
 from preflight.run.task import check_batching
 from preflight.targets.posix import lease
 from preflight.targets.ssh.connection import Channel
@@ -34,10 +35,11 @@ LOGIN_TRIPS = 11
 async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each script is one round trip; logging in and out takes eleven more."""
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    monkeypatch.setattr(check_batching, "_PREPARE_S", None)
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
     with sshd() as server:
-        for status, max_scripts, max_processes in (("changed", 27, 100), ("ok", 1, 16)):
+        for status, max_scripts, max_processes in (("changed", 22, 100), ("ok", 1, 16)):
             scripts.reset_mock()
             before, target = Usage.of(server), ssh_target(server, heartbeat_s=3600)
             finished = await run_tasks(target, folder, *mixed_tasks(f"{folder}/new"))
@@ -50,7 +52,9 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
 async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     servers, folder, tmp_path, monkeypatch, state
 ):
+    """That is, one in which each change waits for its own check, as a reviewed one must."""
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    monkeypatch.setattr(prefetch, "request_of", mock.AsyncMock(return_value=None))
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
     site, host, root = ReviewedSite(tmp_path), host_of(servers.get()), folder / "new"

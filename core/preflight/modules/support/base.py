@@ -286,7 +286,7 @@ class PosixModule(StateModule[P, S]):
         begin, end = "()" if isolated else "{}"
         script = f"{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
         script += self.inspect_script(params, ctx)
-        result = await filtered.exec(script, stream=stream, short=short)
+        result = await filtered.exec(script, stream=stream, short=short, is_change=True)
         separator = f"{marker}\n".encode()
         _, succeeded, stdout = result.stdout.partition(separator)
         if not succeeded and separator not in result.stderr:  # stdout may be truncated

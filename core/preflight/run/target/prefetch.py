@@ -6,20 +6,23 @@ prefetched. A result is discarded after a failure, a barrier, or a change that o
 values is kept. A loop is prefetched whole, or not at all.
 
 A command that runs discards all results. So once a check has found a command due, later batches
-end with that command.
+end with that command. If a change leaves the next task without a result, the batch of that task
+travels with the change.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import islice
+from itertools import chain, islice
 
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, overlaps
 from preflight.interfaces.module import CheckResult, TaskContext
+from preflight.interfaces.next_checks import NextChecks
+from preflight.interfaces.target import Query
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
@@ -32,6 +35,7 @@ from preflight.run.task.check_batching import (
     TaskChecks,
     can_batch,
     check_batch,
+    request_of,
 )
 from preflight.run.task.task_run import TaskRun, resolve_task
 
@@ -59,6 +63,8 @@ class CheckPrefetcher:
         self._max_batch_size = MAX_BATCH
         self._used = 0  # results of the last batch
         self._footprints: dict[int | None, list[Touch]] = {}  # of the task that was checked last
+        self._next_checks: NextChecks | None = None
+        self._carrier = -1  # the task with whose change they travel
 
     def take_inputs(self, index: int) -> TaskInputs | None:
         """Hand over the inputs of a task, if they have been resolved before its turn."""
@@ -69,7 +75,9 @@ class CheckPrefetcher:
 
     def invalidate(self, changed_index: int | None = None) -> None:
         """Discard the results that may be stale; pass a task's index if it applied its change."""
-        changes = self._footprints.pop(changed_index, None) or [CHANGES_ANYTHING]
+        changes = self._footprints.get(changed_index) or [CHANGES_ANYTHING]
+        if changed_index != self._carrier:
+            self._next_checks = None
         self._due_commands.update(
             index for index, results in self._prefetched.items() if self._is_due(index, results)
         )
@@ -84,7 +92,34 @@ class CheckPrefetcher:
             self._batch_size = min(self._max_batch_size, self._used * 4 + _MIN_BATCH)
 
     def checks_of(self, index: int) -> TaskChecks:
-        return TaskChecks(partial(self._check_single, index), partial(self._check_items, index))
+        return TaskChecks(
+            single=partial(self._check_single, index),
+            together=partial(self._check_items, index),
+            after_change=partial(self._checks_after, index),
+        )
+
+    def _checks_after(self, index: int, ctx: TaskContext) -> NextChecks | None:
+        """Return what may travel with the last change of a task."""
+        spec = self._plan.tasks[index]
+        if not (ctx.is_remote and self._max_batch_size):
+            return None
+        if spec.concurrency > 1 or self._context.modules.is_plugin(spec.module):
+            return None  # it is not known which of its changes is the last
+        if spec.timeout is not None or ctx.review.is_enforced:
+            return None  # the time is the task's own, and a reviewed change inspects for itself
+        self._carrier = index
+        self._next_checks = NextChecks(partial(self._request_after, index, ctx))
+        return self._next_checks
+
+    async def _request_after(self, index: int, ctx: TaskContext) -> Query | None:
+        """Return the batch that the next task will send if the change of this one succeeds."""
+        self.invalidate(index)
+        self._due_commands.discard(index)
+        for position, own in islice(self._upcoming(index, MAX_BATCH, MAX_BATCH, ctx), 1):
+            if position not in self._prefetched:
+                checks = chain(own, *self._batched_with(position, own).values())
+                return await request_of([_quiet(check, _ignore) for check in checks])
+        return None
 
     async def _check_single(self, index: int, prepared: PreparedCheck) -> CheckResult:
         """Return the check result of the task at ``index``, or raise its error."""
@@ -117,18 +152,18 @@ class CheckPrefetcher:
     ) -> Sequence[Outcome] | None:
         self._prefetched.clear()
         self._used = 0
-        count, ctx = self._batch_size, batch[0].ctx
-        self._batch_size = min(self._max_batch_size, count * 4 + _MIN_BATCH)
-        upcoming = dict(self._upcoming(index, count, MAX_BATCH + 1 - len(batch), ctx))
+        upcoming, ctx = self._batched_with(index, batch), batch[0].ctx
+        self._batch_size = min(self._max_batch_size, self._batch_size * 4 + _MIN_BATCH)
+        sent = self._next_checks if self._is_batchable(self._plan.tasks[index]) else None
+        known = sent.answer_to if sent and sent.fetch else None
         # A result may become stale, so a check that warns or prints is repeated in its turn.
         noisy: set[int] = set()
         checks = list(batch)
         for position, ahead in upcoming.items():
-            note = partial(_note, noisy, position)
-            checks += (replace(c, ctx=replace(c.ctx, on_warning=note, output=note)) for c in ahead)
-        if len(checks) == 1:
+            checks += (_quiet(check, partial(_note, noisy, position)) for check in ahead)
+        if len(checks) == 1 and known is None:
             return None
-        if (outcomes := await check_batch(checks)) is None:
+        if (outcomes := await check_batch(checks, known)) is None:
             self._batch_size = self._max_batch_size = 0
             return None
         remaining = iter(outcomes[len(batch) :])
@@ -142,6 +177,13 @@ class CheckPrefetcher:
             follows_command = self._is_due(position, results)
         return outcomes[: len(batch)]
 
+    def _batched_with(
+        self, index: int, own: Sequence[PreparedCheck]
+    ) -> dict[int, list[PreparedCheck]]:
+        """Return, by task, the later checks that share the round trip of a task's ``own``."""
+        count = self._batch_size if self._is_batchable(self._plan.tasks[index]) else 0
+        return dict(self._upcoming(index, count, MAX_BATCH + 1 - len(own), own[0].ctx))
+
     def _upcoming(
         self, index: int, count: int, room: int, ctx: TaskContext
     ) -> Iterator[tuple[int, list[PreparedCheck]]]:
@@ -150,8 +192,6 @@ class CheckPrefetcher:
         They end at a due command, or a task that cannot be batched. Errors are left for each task
         to report when it runs.
         """
-        if not (count and self._is_batchable(self._plan.tasks[index])):
-            return
         review = TaskReview()  # the task's own review comes in its turn
         review.is_enforced = ctx.review.is_enforced
         for position in range(index + 1, min(index + 1 + count, len(self._plan.tasks))):
@@ -197,6 +237,15 @@ class CheckPrefetcher:
 
 def _results(outcomes: Iterable[Outcome]) -> list[CheckResult]:
     return [outcome for outcome in outcomes if isinstance(outcome, CheckResult)]
+
+
+def _quiet(check: PreparedCheck, on_message: Callable[..., None]) -> PreparedCheck:
+    """Return a check whose warnings and output do not reach the operator."""
+    return replace(check, ctx=replace(check.ctx, on_warning=on_message, output=on_message))
+
+
+def _ignore(*_message: object) -> None:
+    pass
 
 
 def _note(noisy: set[int], position: int, *_message: object) -> None:

@@ -3,6 +3,7 @@
 The rule: a check may run before its turn if its module calls it *batchable*, which means that it
 only reads, quickly, with a script of ours. Batching then changes nothing but the time that a run
 takes. ``run/target/prefetch.py`` chooses the checks, and discards results that a change outdates.
+A batch may also travel with the change before it: see ``interfaces/next_checks.py``.
 
 Modules know nothing of this. :func:`check_batch` takes these steps:
 
@@ -19,17 +20,28 @@ nothing of it is used, and the caller repeats the checks one by one.
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import logging
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from functools import cache, lru_cache
 from shlex import quote
 from typing import NamedTuple, cast
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
-from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
+from preflight.interfaces.module import (
+    ApplyResult,
+    Args,
+    CheckResult,
+    JoinBatch,
+    Module,
+    TaskContext,
+)
+from preflight.interfaces.next_checks import NextChecks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     SHARES_SHELL,
@@ -47,6 +59,8 @@ MAX_BATCH = 30
 """Even if they are wasted, this many checks cost less than a round trip."""
 
 _TIMEOUT_S = 20.0  # for the whole batch, so one hanging check cannot block the others
+_PREPARE_S = 1.0  # a change waits no longer for the next checks, which may have to hash a film
+_SALT = secrets.token_bytes(16)
 _MIN_SUFFIX_CHARS = 100  # a common suffix of this length is sent only once
 _COMPARED_SCRIPTS = 5
 
@@ -89,6 +103,7 @@ class TaskChecks(NamedTuple):
 
     single: Check
     together: CheckTogether
+    after_change: Callable[[TaskContext], NextChecks | None]
 
 
 class CheckedThrough:
@@ -141,25 +156,46 @@ class _PostponedError(Exception):
     """Ends a check that has to wait for its turn. No module catches it."""
 
 
-async def check_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
+async def check_batch(
+    batch: Sequence[PreparedCheck], known: JoinBatch | None = None
+) -> list[Outcome] | None:
     """Run the checks as one batch; return ``None`` if it times out or is incomplete.
 
-    Raises :class:`PreflightError` if the target fails.
+    The request is sent unless its answer is ``known``. Raises :class:`PreflightError` if the target
+    fails.
     """
+    if known is not None and len(batch) == 1:
+        return [await _check_or_error(batch[0], known, None)]
     try:
         async with asyncio.timeout(_TIMEOUT_S):
-            return await _run_batch(batch)
+            return await _run_batch(batch, known)
     except TimeoutError:
         return None
 
 
-async def _run_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
+async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
+    """Return the request that :func:`check_batch` would send. Nothing reaches the target."""
+    found: list[Query] = []
+
+    async def record(query: Query) -> None:
+        found.append(query)
+
+    mute = [replace(each, ctx=replace(each.ctx, may_send=False)) for each in batch]
+    with suppress(PreflightError, TimeoutError):
+        async with asyncio.timeout(_PREPARE_S):
+            await check_batch(mute, record)
+    return found[0] if found else None
+
+
+async def _run_batch(
+    batch: Sequence[PreparedCheck], known: JoinBatch | None
+) -> list[Outcome] | None:
     requests = [_PendingQuery(is_ahead=prepared.is_ahead) for prepared in batch]
     hashes: list[str] = []
     answers: Sequence[Answer | None] | PreflightError | None
     async with asyncio.TaskGroup() as group:
         checks = [
-            group.create_task(_check_or_error(prepared, request, hashes))
+            group.create_task(_check_or_error(prepared, request.submit, hashes))
             for prepared, request in zip(batch, requests, strict=True)
         ]
         for check, request in zip(checks, requests, strict=True):
@@ -168,7 +204,8 @@ async def _run_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
         submitted = [pending for pending in requests if pending.query.done()]
         try:
             queries = [pending.query.result() for pending in submitted]
-            answers = await _send(batch[0].ctx, queries, hashes)
+            ctx = replace(batch[0].ctx, join_batch=known)
+            answers = await _send(ctx, queries, sorted(hashes))
         except PreflightError as exc:
             answers = exc
         if isinstance(answers, Sequence):
@@ -183,9 +220,9 @@ async def _run_batch(batch: Sequence[PreparedCheck]) -> list[Outcome] | None:
 
 
 async def _check_or_error(
-    prepared: PreparedCheck, request: _PendingQuery, hashes: list[str]
+    prepared: PreparedCheck, join: JoinBatch, hashes: list[str] | None
 ) -> Outcome:
-    ctx = msgspec.structs.replace(prepared.ctx, join_batch=request.submit, batch_hashes=hashes)
+    ctx = replace(prepared.ctx, join_batch=join, batch_hashes=hashes)
     try:
         return await prepared.module.check(prepared.args, ctx)
     except PreflightError as exc:
@@ -252,10 +289,11 @@ async def _exec_joined(
     ctx: TaskContext, scripts: Sequence[str], prologue: str = ""
 ) -> list[ExecResult]:
     """Return the results of the scripts that finished, or none if the output is incomplete."""
-    marker = secrets.token_hex(12)
+    script = prologue + join_scripts(tuple(scripts))
+    # No output can guess the marker, and yet equal batches make equal requests.
+    marker = hashlib.sha256(_SALT + script.encode(errors="replace")).hexdigest()[:24]
     limit = DEFAULT_KEEP_BYTES * len(scripts)
-    script = f"pf_mark={marker}\n{prologue}{join_scripts(tuple(scripts))}"
-    result = await ctx.exec(script, short=True, keep_bytes=limit)
+    result = await ctx.exec(f"pf_mark={marker}\n{script}", short=True, keep_bytes=limit)
     output, *sections = result.stdout.split(f"\036{marker} ".encode())
     results: list[ExecResult] = []
     for section in sections:
@@ -266,7 +304,7 @@ async def _exec_joined(
         results.append(ExecResult(stdout=output, stderr=errors, exit_code=int(code)))
         output = following
     if results and scripts[len(results) - 1].startswith(SHARES_SHELL):
-        results[-1] = msgspec.structs.replace(results[-1], stderr=result.stderr.rstrip(b"\n"))
+        results[-1] = replace(results[-1], stderr=result.stderr.rstrip(b"\n"))
     return [] if result.truncated else results
 
 

@@ -28,6 +28,7 @@ from preflight.interfaces.module import (
     apply_item,
     check_item,
 )
+from preflight.interfaces.next_checks import NextChecks
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.item_reporter import ItemReporter
@@ -48,6 +49,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     reporter: ItemReporter
     tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]]
     """Returns whether the rollout kept the task waiting, which outdates its check."""
+    checks_after: Callable[[TaskContext], NextChecks | None] | None
+    """Returns the checks of later tasks, which may travel with the last change."""
     checks: list[ItemResult] = []
     to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
@@ -128,10 +131,12 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                 if error := ctx.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
                     self._applied(ItemResult(index=item.index, failure=error))
                     return
+            is_last = len(self.scheduler.started) == len(self.to_apply)
+            next_checks = self.checks_after(ctx) if self.checks_after and is_last else None
             await apply_item(
                 item,
                 self.module,
-                replace(ctx, checked_state=state),
+                replace(ctx, checked_state=state, next_checks=next_checks),
                 lambda result: self._applied(replace(result, check=result.check or second_check)),
                 in_loop=self.items.is_loop,
             )

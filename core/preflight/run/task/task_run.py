@@ -392,6 +392,7 @@ class TaskRun:
             scheduler=scheduler,
             reporter=reporter,
             tell_rollout=self._tell_rollout,
+            checks_after=self._checks and self._checks.after_change,
         )
 
     def _start_timer(self, seconds: float) -> None:

@@ -156,6 +156,8 @@ def operation_text(
     codes_after_data: Sequence[int] = (),
     stored: dict[bytes, bytes] | None = None,
     deadline: str = "",
+    has_follower: bool = False,
+    is_follower: bool = False,
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
 
@@ -174,6 +176,9 @@ def operation_text(
 
     With ``stored``, the shell keeps the paragraphs of short scripts, so that each is sent once.
     It maps their hashes to their variables, and the returned command must then be sent.
+
+    A command that ``is_follower`` does not start yet. The next one, which ``has_follower``, starts
+    it after its own end, if it has succeeded.
     """
     variables = [assignment(MARK, op)]
     variables += [assignment(name, value) for name, value in (env or {}).items()]
@@ -206,6 +211,10 @@ def operation_text(
     else:
         text += b" </dev/null"
     text += f" & {end}".encode()
+    if is_follower:
+        return definitions + b"pf_follower() { " + text + b"; }\n"
+    if has_follower:
+        text += b'; [ "$pf_code" != 0 ] || pf_follower'
     if not deadline:
         return definitions + text + b"\n"
     return definitions + b"pf_request() { " + text + b"; }\n" + start_text(token, deadline)

@@ -8,6 +8,9 @@ from contextlib import asynccontextmanager
 from typing import Generic, Protocol, TypeVar
 
 from preflight.errors import PreflightError
+from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
+from preflight.scripting.lines import LineReader
+from preflight.targets.posix.kill import new_operation_id
 from preflight.targets.posix.shell import new_token
 
 
@@ -78,8 +81,12 @@ class Operation:
         self.started = asyncio.Event()
         self.ended = asyncio.Event()
         self.wants_data = asyncio.Event()  # also set when it has ended
+        self.err_ended = False
         self._code: int | None = None
-        self._err_ended = False
+
+    @property
+    def out_ended(self) -> bool:
+        return self._code is not None
 
     def abandon(self) -> None:
         """End the operation because its shell has exited."""
@@ -110,11 +117,11 @@ class Operation:
         self._check_ended()
 
     def on_stderr_marker(self, _fields: list[str]) -> None:
-        self._err_ended = True
+        self.err_ended = True
         self._check_ended()
 
     def _check_ended(self) -> None:
-        if self._code is not None and self._err_ended:
+        if self._code is not None and self.err_ended:
             self.code = self._code
             self._end()
 
@@ -122,6 +129,26 @@ class Operation:
         self.started.set()
         self.wants_data.set()
         self.ended.set()
+
+
+class Follower:
+    """A short script that a work shell runs right after an operation, if that succeeds."""
+
+    def __init__(self, script: str) -> None:
+        self.script = script
+        self.op = new_operation_id()
+        self.operation = operation = Operation(new_token())
+        self._out = LineReader("out", None, DEFAULT_KEEP_BYTES)
+        self._err = LineReader("err", None, DEFAULT_KEEP_BYTES)
+        self.stdout = MarkerParser(operation.token, self._out.feed, operation.on_stdout_marker)
+        self.stderr = MarkerParser(operation.token, self._err.feed, operation.on_stderr_marker)
+
+    @property
+    def result(self) -> ExecResult | None:
+        """Its result, if it has succeeded and all of its output is kept."""
+        if self.operation.code != 0 or self._out.truncated or self._err.truncated:
+            return None
+        return ExecResult(stdout=self._out.captured, stderr=self._err.captured)
 
 
 def ignore(*_args: object) -> None:
@@ -136,6 +163,7 @@ class WorkShell:
         """False once the shell has exited, or something has written to it between operations."""
         self._exited = False
         self._operation: Operation | None = None
+        self._follower: Follower | None = None
         self._out: MarkerParser | None = None
         self._err: MarkerParser | None = None
 
@@ -144,11 +172,20 @@ class WorkShell:
         on_stdout: Callable[[bytes], None] = ignore,
         on_stderr: Callable[[bytes], None] = ignore,
         token: str = "",
+        follower: Follower | None = None,
     ) -> Operation:
-        """Return a new operation that receives all output until it ends."""
+        """Return an operation that receives all output until it ends. A follower gets the rest."""
         operation = self._operation = Operation(token or new_token())
-        self._out = MarkerParser(operation.token, on_stdout, operation.on_stdout_marker)
-        self._err = MarkerParser(operation.token, on_stderr, operation.on_stderr_marker)
+        self._follower = follower
+
+        def route_stdout(data: bytes) -> None:
+            (follower.stdout.feed if follower and operation.out_ended else on_stdout)(data)
+
+        def route_stderr(data: bytes) -> None:
+            (follower.stderr.feed if follower and operation.err_ended else on_stderr)(data)
+
+        self._out = MarkerParser(operation.token, route_stdout, operation.on_stdout_marker)
+        self._err = MarkerParser(operation.token, route_stderr, operation.on_stderr_marker)
         if self._exited:
             operation.abandon()
         return operation
@@ -157,7 +194,7 @@ class WorkShell:
         """Stop routing output. A shell whose operation has not ended cannot be reused."""
         if self._operation is not None and not self._operation.ended.is_set():
             self.usable = False
-        self._operation = self._out = self._err = None
+        self._operation = self._follower = self._out = self._err = None
 
     def feed_stdout(self, data: bytes) -> None:
         """Process the next chunk of stdout."""
@@ -179,6 +216,8 @@ class WorkShell:
             parser.close()
         if self._operation is not None:
             self._operation.abandon()
+        if self._follower is not None:
+            self._follower.operation.abandon()
 
 
 class PooledShell(Protocol):

@@ -16,6 +16,7 @@ from contextlib import asynccontextmanager, suppress
 from functools import partial
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
+from preflight.interfaces.next_checks import offered_checks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     UNCONFIRMED,
@@ -113,7 +114,8 @@ class Files:
         """Run a command that replaces ``path``, and return the result of the script after that."""
         out = LineReader("out", None, DEFAULT_KEEP_BYTES)
         err = LineReader("err", None, _OUTPUT_BYTES)
-        code = await self._shell.run(command, out.feed, err.feed, current_meter().report_kill)
+        on_kill, checks = current_meter().report_kill, offered_checks()
+        code = await self._shell.run(command, out.feed, err.feed, on_kill, next_checks=checks)
         return _result_of(code, out, err, path)
 
     async def _put_fed(self, upload: Upload, env: dict[str, str], then: str) -> ExecResult | None:
@@ -130,8 +132,8 @@ class Files:
         upload.announce_size()
         self._shell.temporary_paths.add(temporary)
         try:
-            on_kill = current_meter().report_kill
-            code = await self._shell.run(command, out.feed, err.feed, on_kill, None, feeder)
+            on_kill, checks = current_meter().report_kill, offered_checks()
+            code = await self._shell.run(command, out.feed, err.feed, on_kill, None, feeder, checks)
         except TargetUnreachable as exc:
             if feeder.is_complete:
                 await feeder.lease.wait_until_expired()

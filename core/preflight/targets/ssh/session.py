@@ -10,6 +10,7 @@ from typing import Protocol
 
 from preflight.errors import TargetError
 from preflight.events import TargetInfo
+from preflight.interfaces.next_checks import offered_checks
 from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -171,7 +172,9 @@ class PosixSession:
             err = stack.enter_context(closing(LiveLines("err", on_line, keep_bytes)))
             out = stack.enter_context(closing(LiveLines("out", on_line, keep_bytes)))
             async with pool.borrow() as shell:
-                code = await shell.run(command, out.feed, err.feed, on_kill, killed.set)
+                code = await shell.run(
+                    command, out.feed, err.feed, on_kill, killed.set, next_checks=offered_checks()
+                )
         return ExecResult(
             stdout=out.captured,
             stderr=err.captured,

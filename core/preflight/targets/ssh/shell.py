@@ -12,7 +12,8 @@ import msgspec
 
 from preflight.control import current_kill_event
 from preflight.errors import CommandLostError, PreflightError, TargetError, TargetUnreachable
-from preflight.interfaces.target import UNCONFIRMED, Become, KillReport, OnKill
+from preflight.interfaces.next_checks import UNWANTED_S, NextChecks
+from preflight.interfaces.target import UNCONFIRMED, Become, ExecResult, KillReport, OnKill
 from preflight.scripting.posix import find_operation
 from preflight.system.cancellation import (
     run_shielded,
@@ -30,6 +31,7 @@ from preflight.targets.posix.kill import (
 )
 from preflight.targets.posix.lease import Lease, TargetClock
 from preflight.targets.posix.shell import (
+    MAX_SCRIPT_BYTES,
     boot_text,
     cleanup_text,
     new_token,
@@ -37,7 +39,7 @@ from preflight.targets.posix.shell import (
     start_text,
 )
 from preflight.targets.posix.sudo import SudoAuthLock
-from preflight.targets.posix.work_shell import MarkerParser, Operation, WorkShell, ignore
+from preflight.targets.posix.work_shell import Follower, MarkerParser, Operation, WorkShell, ignore
 from preflight.targets.ssh.connection import Channel, Connection, ConnectionPool
 from preflight.targets.ssh.streams import ShellFeeder
 
@@ -97,6 +99,7 @@ class RemoteShell:
         self._connection: Connection | None = None  # that of the channel
         self._control: ControlShell | None = None
         self._cleanup: Operation | None = None
+        self._follower: Follower | None = None  # it may still be running
         self._sent_paths = False
         self._stored: dict[bytes, bytes] = {}
 
@@ -139,8 +142,11 @@ class RemoteShell:
         on_kill: OnKill | None = None,
         on_children_killed: Callable[[], None] | None = None,
         feeder: ShellFeeder | None = None,
+        next_checks: NextChecks | None = None,
     ) -> int:
         """Run a command and return its exit code. ``feeder`` sends the data that it asks for.
+
+        If it succeeds, the shell goes on with the ``next_checks``.
 
         Raises :class:`TargetUnreachable` if it was not sent, and :class:`TargetError` with
         ``UNKNOWN_OUTCOME`` if the shell or the connection was lost afterwards. By then, the command
@@ -149,7 +155,8 @@ class RemoteShell:
         async with self._lock:
             await self._ensure_open()
             op, lease = new_operation_id(), Lease(self.clock)
-            operation = self._send(op, command, on_stdout, on_stderr, lease.deadline)
+            follower = _follower_for(next_checks)
+            operation = self._send(op, command, on_stdout, on_stderr, lease.deadline, follower)
             operation.on_clock = self.clock.update
             operation.on_late = partial(self._renew, operation, lease)
             delay_s = _REGISTER_SHORT_S if command.short else _REGISTER_S
@@ -166,7 +173,11 @@ class RemoteShell:
                         await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
                     raise
                 finally:
-                    self._finish(operation)
+                    if next_checks and follower and operation.code == 0:
+                        self._follower = follower
+                        next_checks.fetch = partial(self._answer_of, follower)
+                    else:
+                        self._finish(operation)
                     if feeder and operation.code not in command.codes_after_data:
                         self._close_work()  # it exits
             if operation.code is None and feeder and feeder.is_midway:
@@ -212,16 +223,42 @@ class RemoteShell:
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None],
         deadline: str = "",
+        follower: Follower | None = None,
     ) -> Operation:
-        token, text = new_token(), b""
+        token, text, stored = new_token(), b"", self._stored
         if self._sent_paths or self.temporary_paths:
             text = cleanup_text(self.temporary_paths)
-        fields = msgspec.structs.asdict(command)
-        text += operation_text(token, op, stored=self._stored, deadline=deadline, **fields)
+        fields = msgspec.structs.asdict(command) | {"has_follower": follower is not None}
+        own = operation_text(token, op, stored=stored, deadline=deadline, **fields)
+        if follower is not None:
+            names = follower.operation.token, follower.op
+            text += operation_text(
+                *names, follower.script, short=True, stored=stored, is_follower=True
+            )
         self._sent_paths = bool(self.temporary_paths)
-        operation = self._work.begin(on_stdout, on_stderr, token)
-        self._channel.write(text)
+        operation = self._work.begin(on_stdout, on_stderr, token, follower)
+        self._channel.write(text + own)
         return operation
+
+    async def _answer_of(self, follower: Follower) -> ExecResult | None:
+        async with self._lock:
+            await self._end_follower(None)
+        return follower.result
+
+    async def _end_follower(self, within_s: float | None) -> None:
+        """Wait until the shell is free. Stop the follower after a timeout or a cancel."""
+        follower, self._follower = self._follower, None
+        if follower is None:
+            return
+        try:
+            await wait_at_most(within_s, follower.operation.ended)
+        finally:
+            try:
+                if not follower.operation.ended.is_set():
+                    stopping = self._stop(follower.op, follower.operation, None)
+                    await run_shielded(stopping, within_s=_STOP_S)
+            finally:
+                self._finish(follower.operation)
 
     async def _end_data(self, operation: Operation) -> None:
         """Stop a script that still lacks data. It cannot do its work, so it needs no kill."""
@@ -249,6 +286,7 @@ class RemoteShell:
         self._channel.close()
 
     async def _ensure_open(self) -> None:
+        await self._end_follower(UNWANTED_S)
         if self._cleanup is not None:
             await wait_at_most(_OPEN_S, self._cleanup.ended)
             self._finish(self._cleanup)
@@ -522,6 +560,13 @@ class ControlShell:
                 self._replied.set()
             case _:
                 pass
+
+
+def _follower_for(checks: NextChecks | None) -> Follower | None:
+    """Leave a script that a shell cannot take in one piece to its own turn."""
+    script = checks.query if checks and isinstance(checks.query, str) else ""
+    size = len(script.encode(errors="replace"))
+    return Follower(script) if 0 < size <= MAX_SCRIPT_BYTES and "\0" not in script else None
 
 
 @contextmanager

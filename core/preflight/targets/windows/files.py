@@ -8,6 +8,7 @@ from collections.abc import Generator, Iterator, Sequence
 from contextlib import suppress
 
 from preflight.errors import TargetError
+from preflight.interfaces.next_checks import NextChecks
 from preflight.interfaces.target import Call, Sink, Source
 from preflight.interfaces.transfers import Part, current_meter
 from preflight.system.gzip_stream import gzip_bytes
@@ -25,7 +26,11 @@ _WINDOW_BYTES = 2 * 1024 * 1024
 
 
 async def put(
-    session: Session, path: str, data: bytes | Source, then: Call | None = None
+    session: Session,
+    path: str,
+    data: bytes | Source,
+    then: Call | None = None,
+    next_checks: NextChecks | None = None,
 ) -> dict[str, object] | None:
     """Upload a file, verify its checksum, and replace ``path`` with it atomically.
 
@@ -55,7 +60,7 @@ async def put(
             answer = None
             if then is not None:
                 with suppress(TargetError, NotDeliveredError):
-                    answer = await session.call(*then)
+                    answer = await session.call(*then, next_checks=next_checks)
             await operation.result()
             return answer
     except TargetError as exc:

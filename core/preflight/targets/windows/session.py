@@ -9,6 +9,7 @@ import secrets
 import time
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from typing import cast
 
 from msgspec.structs import replace
@@ -21,7 +22,8 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
-from preflight.interfaces.target import UNCONFIRMED, KillReport, OnKill, Script
+from preflight.interfaces.next_checks import UNWANTED_S, NextChecks
+from preflight.interfaces.target import UNCONFIRMED, Call, KillReport, OnKill, Script
 from preflight.scripting.antivirus import mentions_block
 from preflight.system.cancellation import run_shielded
 from preflight.targets.windows import scripts
@@ -113,6 +115,7 @@ class Session:
         self._has_console = False
         self._call_lock = asyncio.Lock()
         self._current_call: Operation | None = None  # receives output that bypasses the frames
+        self._follower: Operation | None = None  # checks that may still be running
         self._stderr = b""
 
     async def open(self, open_link: OpenLink) -> None:
@@ -176,6 +179,7 @@ class Session:
         Stopping sends Ctrl-C, and kills the process tree two seconds later. ``on_kill`` receives
         the outcome. Raises :class:`NotDeliveredError` if the link is already closed.
         """
+        await self._end_follower(UNWANTED_S)
         if self.lost is not None:
             raise NotDeliveredError(self.lost) from self.lost
         self._last_number += 1
@@ -183,13 +187,48 @@ class Session:
         try:
             yield operation
         except BaseException:
-            if not operation.ended.done() and self.lost is None:
-                stopping = self._stop(operation, on_kill, kind)
-                with suppress(TimeoutError):
-                    await run_shielded(stopping, within_s=CANCEL_REPLY_S + 3 * CLOSE_S)
+            await self._abort(operation, on_kill, kind)
             raise
         finally:
             self._operations.pop(operation.number, None)
+
+    async def _abort(self, operation: Operation, on_kill: OnKill | None, kind: str) -> None:
+        """Stop an operation unless it has ended, even during a cancel."""
+        if not operation.ended.done() and self.lost is None:
+            stopping = self._stop(operation, on_kill, kind)
+            with suppress(TimeoutError):
+                await run_shielded(stopping, within_s=CANCEL_REPLY_S + 3 * CLOSE_S)
+
+    async def follow(self, change: Operation, checks: NextChecks | None) -> None:
+        """Have the agent run ``checks`` once ``change``, which was just sent, has ended."""
+        if checks is None or not isinstance(call := checks.query, Call) or self.lost is not None:
+            return
+        self._last_number += 1
+        follower = self._follower = self._register(self._last_number, discard, discard)
+        request = {"name": call.script.name, "params": call.params, "after": str(change.number)}
+        try:
+            await self.send(follower, ("follow", request), needs=(call.script,))
+        except TargetError:  # they are too long
+            follower.ended.cancel()
+        checks.fetch = partial(self._answer_of, follower)
+
+    async def _answer_of(self, follower: Operation) -> dict[str, object] | None:
+        await self._end_follower(None)
+        if follower.ended.cancelled() or self.lost is not None:
+            return None
+        frame = follower.ended.result()
+        return frame.data if frame.kind == "answer" else None
+
+    async def _end_follower(self, within_s: float | None) -> None:
+        """Wait until the agent is free for a call. Stop the checks after a timeout or a cancel."""
+        if (follower := self._follower) is None:
+            return
+        try:
+            await asyncio.wait([follower.ended], timeout=within_s)
+        finally:
+            await self._abort(follower, None, "call")
+            self._operations.pop(follower.number, None)
+            self._follower = None
 
     async def send(
         self, operation: Operation, *requests: Request, needs: Iterable[Script] = ()
@@ -266,6 +305,7 @@ class Session:
         on_err: OnBytes = discard,
         *,
         on_kill: OnKill | None = None,
+        next_checks: NextChecks | None = None,
     ) -> dict[str, object]:
         """Run a script in the agent's process and return its result. Calls run one at a time."""
         request = {"name": script.name, "params": dict(params)}
@@ -276,6 +316,7 @@ class Session:
             self._current_call = operation
             try:
                 await self.send(operation, ("call", request), needs=(script,))
+                await self.follow(operation, next_checks)
                 return await operation.result()
             finally:
                 self._current_call = None

@@ -6,11 +6,13 @@ import asyncio
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from types import TracebackType
 from typing import TypeVar
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
+from preflight.interfaces.next_checks import NextChecks, offered_checks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -159,6 +161,7 @@ class WindowsTarget:
                 await session.send(
                     operation, ("exec", request), *inputs, needs=[scripts.load("exec")]
                 )
+                await session.follow(operation, self._next_checks())
                 return int(str((await operation.result())["code"])) & 0xFFFFFFFF
 
         started = time.monotonic()
@@ -187,7 +190,9 @@ class WindowsTarget:
         out, err = LiveLines("out", on_line, 0), LiveLines("err", on_line, 0)
 
         async def attempt(session: Session) -> dict[str, object]:
-            return await session.call(script, params, out.feed, err.feed, on_kill=on_kill)
+            return await session.call(
+                script, params, out.feed, err.feed, on_kill=on_kill, next_checks=self._next_checks()
+            )
 
         try:
             return await self._with_session(become, attempt, params)
@@ -211,7 +216,8 @@ class WindowsTarget:
     ) -> Answer | None:
         """See :class:`ChainingTarget`."""
         then = query if isinstance(query, Call) else None
-        return await self._with_session(become, lambda agent: put(agent, path, data, then), path)
+        attempt = partial(put, path=path, data=data, then=then, next_checks=self._next_checks())
+        return await self._with_session(become, attempt, path)
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None
@@ -230,6 +236,10 @@ class WindowsTarget:
         return await self._with_session(
             become, lambda session: get(session, path, into=into, limit_bytes=limit_bytes), path
         )
+
+    def _next_checks(self) -> NextChecks | None:
+        """A share is connected only for a request that names it, so its checks cannot go along."""
+        return None if self._share_logins else offered_checks()
 
     async def _with_session(
         self, become: Become | None, use: Callable[[Session], Awaitable[T]], request: object

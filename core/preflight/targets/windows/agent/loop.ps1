@@ -50,6 +50,24 @@ function Invoke-ForEachOperation([hashtable]$Operations, [string]$Handler) {
     }
 }
 
+# Start the checks that follow a change, once that has ended. WinRM fetches output only once in a
+# round trip, so the result of the change is held for a moment, to be sent with theirs.
+function Start-Follower {
+    $follower = $Agent.Follower
+    if (-not ($Agent.Call -or $Programs.ContainsKey($follower.After))) {
+        $Agent.Follower = $null
+        Invoke-RequestWithRetry $follower
+        if ($Agent.Call -and $Agent.Call.Async.AsyncWaitHandle.WaitOne($FollowerMilliseconds)) {
+            Watch-Call
+        }
+    }
+    $lines = $Agent.HeldLines
+    $Agent.HeldLines = $null
+    if ($lines.Count) {
+        Write-Line ($lines -join "`n")
+    }
+}
+
 Remove-AbandonedFiles
 $Reading = $PreflightIn.ReadLineAsync()
 while ($true) {
@@ -61,6 +79,9 @@ while ($true) {
         Read-Request $Reading.Result
         $Reading = $PreflightIn.ReadLineAsync()
     }
+    if ($Agent.Follower) {
+        $Agent.HeldLines = New-Object 'Collections.Generic.List[string]'
+    }
     if ($Agent.Call) {
         Watch-Call
     }
@@ -71,4 +92,7 @@ while ($true) {
     Invoke-ForEachOperation $Programs 'Watch-Program'
     Invoke-ForEachOperation $Pipes 'Watch-Pipe'
     Invoke-ForEachOperation $Downloads 'Send-Download'
+    if ($Agent.Follower) {
+        Start-Follower
+    }
 }

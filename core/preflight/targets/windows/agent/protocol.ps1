@@ -23,8 +23,9 @@ $MaxBufferedCharacters = 4MB
 $ChunkBytes = 48KB
 $GraceSeconds = 2
 $KillSeconds = 1
+$FollowerMilliseconds = 200
 $FileInUseSeconds = 5
-$Agent = @{ Token = ''; Received = 1; Sent = 0; Buffered = 0; Folder = ''; Journal = $null; Runspace = $null; Call = $null; Console = $null }
+$Agent = @{ Token = ''; Received = 1; Sent = 0; Buffered = 0; Folder = ''; Journal = $null; Runspace = $null; Call = $null; Console = $null; Follower = $null; HeldLines = $null }
 $ResendBuffer = New-Object 'Collections.Generic.Queue[string]'
 $Scripts = @{}
 $Programs = @{}
@@ -37,6 +38,10 @@ $Retries = @{}
 $Logons = [hashtable]::Synchronized(@{})
 
 function Write-Line([string]$Line) {
+    if ($null -ne $Agent.HeldLines) {
+        $Agent.HeldLines.Add($Line)
+        return
+    }
     $bytes = [Text.Encoding]::ASCII.GetBytes($Line + "`n")
     try {
         $PreflightOut.Write($bytes, 0, $bytes.Length)

@@ -98,6 +98,11 @@ function Clear-Operation([string]$Op) {
 }
 
 function Stop-Operation([string]$Op, [bool]$Force) {
+    $follower = $Agent.Follower
+    if ($follower -and $Op -in $follower.Op, $follower.After) {
+        $Agent.Follower = $null
+        Send-Data $follower.Op 'stopped' @{ how = 'none'; pid = $PID; survivors = @() }
+    }
     if ($Programs.ContainsKey($Op)) {
         Stop-Program $Programs[$Op] $Force
     }
@@ -156,6 +161,7 @@ function Invoke-Request([string]$Op, [string]$Verb, [byte[]]$Payload) {
         'compile' { Add-ConsoleType $request }
         'script' { $Scripts[$request.name] = $request.text }
         'call' { Start-Call $Op $request }
+        'follow' { $Agent.Follower = @{ Op = $Op; Verb = 'call'; Payload = [Convert]::ToBase64String($Payload); After = $request.after } }
         'exec' { Start-Program $Op $request }
         'pipe' { Start-Pipe $Op $request }
         'put' { Start-Upload $Op $request }

@@ -128,9 +128,9 @@ async def test_batch_ends_with_a_command_that_was_found_due(
 ) -> None:
     sizes: list[int] = []
 
-    async def counting(batch):
+    async def counting(batch, known):
         sizes.append(len(batch))
-        return await check_batching.check_batch(batch)
+        return await check_batching.check_batch(batch, known)
 
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
     monkeypatch.setattr(prefetch, "check_batch", counting)

@@ -1,0 +1,117 @@
+"""The next checks travel with a change, and make no difference but a saved round trip."""
+
+import asyncio
+import os
+from unittest import mock
+
+import pytest
+
+from preflight.events import TaskFinished, TaskOutput
+from preflight.modules.directory import DirectoryModule
+from preflight.run.task import check_batching
+from preflight.targets.ssh import shell
+from preflight.targets.ssh.shell import RemoteShell
+from tests.support.builtin_run import run_tasks
+from tests.support.ssh_fixtures import ssh_target
+from tests.support.waiting import wait_until
+
+
+@pytest.fixture
+def scripts(monkeypatch):
+    """Count the requests, each of which is a round trip."""
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    monkeypatch.setattr(check_batching, "_PREPARE_S", None)
+    counted = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
+    monkeypatch.setattr(RemoteShell, "run", counted)
+    return counted
+
+
+@pytest.fixture
+def folder_check(monkeypatch):
+    """Return a function that puts some code before the check of ``directory``."""
+    original = DirectoryModule.inspect_script
+
+    def prepend(code):
+        monkeypatch.setattr(
+            DirectoryModule, "inspect_script", lambda *args: f"{code}\n{original(*args)}"
+        )
+
+    return prepend
+
+
+def run(script, **keys):
+    return {"shell": {"script": script}, **keys}
+
+
+async def test_each_task_is_one_request_and_finds_what_the_last_one_left(servers, folder, scripts):
+    (folder / "picture").write_bytes(os.urandom(200_000))
+    room, picture = f"{folder}/room", {"src": f"{folder}/picture", "dest": f"{folder}/room/a.jpg"}
+    tasks = [
+        {"directory": {"path": room}},
+        {"file": picture},
+        {"file": {"dest": picture["dest"], "content": "text"}},
+        {"file": picture},
+        run(f"rm -r {room}"),
+        {"directory": {"path": room}},
+        {"shell": {"cmd": "false", "creates": room}},
+    ]
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert [task.status for task in finished] == [*["changed"] * 6, "ok"]
+    assert scripts.call_count == 1 + 6
+
+
+async def test_a_source_that_the_change_rewrites_is_read_again(servers, folder, scripts):
+    for name in ("source", "copy"):
+        (folder / name).write_text("old")
+        (folder / name).chmod(0o666)  # SSH logs in to another account
+    copy = {"file": {"src": f"{folder}/source", "dest": f"{folder}/copy"}}
+    await run_tasks(ssh_target(servers.get()), folder, run(f"echo new >{folder}/source"), copy)
+    assert (folder / "copy").read_text() == "new\n"
+
+
+async def test_the_output_of_a_command_stays_its_own(servers, folder, scripts, folder_check):
+    folder_check("echo noise >&2")
+    events = []
+    tasks = run("printf out; printf err >&2"), {"directory": {"path": str(folder)}}
+    await run_tasks(ssh_target(servers.get()), folder, *tasks, sink=events.append)
+    lines = [line.text for event in events if isinstance(event, TaskOutput) for line in event.lines]
+    assert (sorted(lines), scripts.call_count) == (["err", "out"], 1)
+
+
+async def test_checks_do_not_follow_a_failed_change(servers, folder, scripts, folder_check):
+    folder_check(f"echo >>{folder}/checks")
+    tasks = run("exit 3", ignore_errors=True), {"directory": {"path": str(folder)}}
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert [task.status for task in finished] == ["ignored", "ok"]
+    assert ((folder / "checks").read_text(), scripts.call_count) == ("\n", 2)
+
+
+async def test_hanging_check_holds_back_neither_the_change_before_it_nor_a_cancel(
+    servers, folder, scripts, folder_check
+):
+    pid_file, events = folder / "pid", []
+    folder_check(f"sleep 600 & echo $! >{pid_file}; wait")
+    tasks = run("true"), {"directory": {"path": str(folder)}}
+    running = asyncio.create_task(
+        run_tasks(ssh_target(servers.get()), folder, *tasks, sink=events.append)
+    )
+
+    def statuses():
+        return [event.status for event in events if isinstance(event, TaskFinished)]
+
+    await asyncio.to_thread(wait_until, lambda: statuses() and pid_file.exists())
+    assert statuses() == ["changed"]
+    running.cancel()
+    await asyncio.wait([running])
+    process = f"/proc/{pid_file.read_text().strip()}/cwd"
+    await asyncio.to_thread(wait_until, lambda: not os.path.exists(process))
+
+
+async def test_hanging_check_that_nobody_needs_is_stopped(
+    servers, folder, scripts, folder_check, monkeypatch
+):
+    monkeypatch.setattr(shell, "UNWANTED_S", 0.1)
+    folder_check(f"if mkdir {folder}/once 2>/dev/null; then sleep 600; fi")
+    tasks = run("true"), run("true", on_change=["0"]), {"directory": {"path": str(folder)}}
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert [task.status for task in finished] == ["changed", "changed", "ok"]
