@@ -58,7 +58,9 @@ class Destination:
             raise OSError(errno.EEXIST, "another file has just been saved under that name")
         path.parent.mkdir(parents=True, exist_ok=True)
         self._require_space(path.parent, file.size)
-        with atomic_open(path) as stream:
+        # The folder keeps other accounts out, so a film can stay fit to be a task's source.
+        may_be_public = file.is_public and not self._folder.stat().st_mode & 0o077
+        with atomic_open(path, mode=0o644 if may_be_public else 0o600) as stream:
             self._sizes[stream] = file.size
             try:
                 yield stream

@@ -27,9 +27,12 @@ _WILDCARDS = {"*": ".*", "?": "."}
 _HOME = re.compile(r"~[A-Za-z0-9_.-]*/")
 _MISSING = "no such file or folder"
 
-# A file's size, its blocks if known, its time and its name.
+# A file's permissions if it has any, its size, its blocks if known, its time and its name.
 # A name may contain a newline, but not two slashes.
-_RECORD = re.compile(r"(\d{1,20})(?:\+(\d{1,20}))? (-?\d{1,12}) \./(.+?)//\n", re.DOTALL)
+_RECORD = re.compile(
+    r"(?:(-\S{9,10}) )?(\d{1,20})(?:\+(\d{1,20}))? (-?\d{1,12}) \./(.+?)//\n", re.DOTALL
+)
+_READ_BY_ALL = re.compile(r"-r..r..r")
 
 # ls reports the closed folders that a pattern skips in silence. In some shells, .* also matches
 # the folder itself and its parent, which find leaves out. OpenWrt's BusyBox has no stat.
@@ -37,12 +40,12 @@ _RECORD = re.compile(r"(\d{1,20})(?:\+(\d{1,20}))? (-?\d{1,12}) \./(.+?)//\n", r
 _POSIX_SCRIPT = r"""
 LC_ALL=C; export LC_ALL
 ls -d -- {base}. >/dev/null && CDPATH= cd -- {base}. || exit 1
-if stat -c %s / >/dev/null 2>&1; then describe='exec stat -L -c "%s+%b %Y %n//" "$@"'
-elif stat -f %z / >/dev/null 2>&1; then describe='exec stat -L -f "%z+%b %m %N//" "$@"'
+if stat -c %s / >/dev/null 2>&1; then describe='exec stat -L -c "%A %s+%b %Y %n//" "$@"'
+elif stat -f %z / >/dev/null 2>&1; then describe='exec stat -L -f "%Sp %z+%b %m %N//" "$@"'
 else describe='set -f; for f do
   line=$(ls -Lldn "$f") || continue
   set -- $line
-  printf "%s %s %s//\n" "$5" "$(date -r "$f" +%s 2>/dev/null || echo 0)" "$f"
+  printf "%s %s %s %s//\n" "$1" "$5" "$(date -r "$f" +%s 2>/dev/null || echo 0)" "$f"
 done'; fi
 printf '%s\0' "$PWD"
 ls {searched} >/dev/null
@@ -63,6 +66,7 @@ class RemoteFile(NamedTuple):
     names: list[str]
     size: int
     modified: int  # 0 if unknown
+    is_public: bool = False  # its permissions let every account read it
 
 
 class Listing(NamedTuple):
@@ -106,12 +110,13 @@ async def list_files(target: Target, path: str, become: Become | None) -> Listin
     patterns = [re.compile(_regex(part), flags) for part in parts]
     found: list[RemoteFile] = []
     sparse: list[RemoteFile] = []
-    for size, blocks, modified, name in records:
+    for permissions, size, blocks, modified, name in records:
         names = name.split("/")
         if not _was_asked_for(names, patterns):
             raise TargetError(f"the target listed {name!r}, which was not asked for")
         remote = reply.base.rstrip("/\\" if is_windows else "/") + "/" + name
-        file = RemoteFile(remote, [*_base_names(base), *names], int(size), int(modified))
+        is_public = _READ_BY_ALL.match(permissions) is not None
+        file = RemoteFile(remote, [*_base_names(base), *names], int(size), int(modified), is_public)
         if names != parts and _is_almost_empty(file.size, int(blocks or 0)):
             sparse.append(file)
         else:

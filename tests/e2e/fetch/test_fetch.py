@@ -129,6 +129,21 @@ def test_copies_files_folders_and_patterns(project, folder):
     assert (project / "fetched/.gitignore").read_text() == "*\n"
 
 
+def test_a_copy_is_private_unless_its_original_is_public_and_its_folder_is_closed(project, folder):
+    create(folder, {"film.mp4": b"film", "wifi.key": b"key"})
+    (folder / "film.mp4").chmod(0o644)
+    (folder / "wifi.key").chmod(0o604)  # closed to its group, and yet open to any login of a test
+    (project / "open").mkdir()
+    (project / "open").chmod(0o755)
+    modes = {}
+    for name in ("fetched", "open"):
+        assert preflight(project, "fetch", "-t", "there", "--dir", name, f"{folder}/*.*").code == 0
+        copies = sorted((project / name / "there").rglob("*.[mk][pe][4y]"))
+        modes[name] = [path.stat().st_mode & 0o777 for path in copies]
+    has_modes = "winrm" not in (project / "preflight.yml").read_text()
+    assert modes == {"fetched": [0o644 if has_modes else 0o600, 0o600], "open": [0o600, 0o600]}
+
+
 async def test_log_that_grows_faster_than_the_line_ends(project, folder, monkeypatch):
     log, line = folder / "app.log", b"0123456\n"
     log.write_bytes(line * (2 * MIB // len(line)))
