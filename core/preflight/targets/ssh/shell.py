@@ -228,8 +228,10 @@ class RemoteShell:
         token, text, stored = new_token(), b"", self._stored
         if self._sent_paths or self.temporary_paths:
             text = cleanup_text(self.temporary_paths)
-        fields = msgspec.structs.asdict(command) | {"has_follower": follower is not None}
-        own = operation_text(token, op, stored=stored, deadline=deadline, **fields)
+        fields = msgspec.structs.asdict(command)
+        own = operation_text(
+            token, op, stored=stored, deadline=deadline, has_follower=bool(follower), **fields
+        )
         if follower is not None:
             names = follower.operation.token, follower.op
             text += operation_text(
