@@ -130,6 +130,8 @@ class Effects(NamedTuple):
     """Whether it manages only some lines of its file, which any other write to that may undo."""
     only_adds: bool = False
     """Whether its change can alter nothing that exists, even if that appeared after the check."""
+    is_single_file: bool = False
+    """Whether its path is a file or a link, so that a deletion takes nothing else with it."""
     task: Planned | None = None
     """Whose effects these are. Only ``TaskContext.planned_effects`` sets it."""
 

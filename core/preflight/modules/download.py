@@ -328,7 +328,7 @@ def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> N
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(ensured(args, "dest"), claims=content_claims(args, "url"))
+    return Effects(ensured(args, "dest"), claims=content_claims(args, "url"), is_single_file=True)
 
 
 def _intent(args: Args) -> str:

@@ -734,8 +734,10 @@ def _effects(args: Args) -> Effects:
     if str(args.get("dest")).endswith("/"):  # it is refused, and so conflicts with nothing
         return Effects(touches, claims=())
     if args.get("create_only", False) is not False:
-        return Effects(touches, claims=claims_on(args, "path", "dest"))
-    return Effects(touches, claims=content_claims(args, "src remote_src content content_template"))
+        claims = claims_on(args, "path", "dest")
+    else:
+        claims = content_claims(args, "src remote_src content content_template")
+    return Effects(touches, claims=claims, is_single_file=True)
 
 
 def _intent(args: Args) -> str:

@@ -222,7 +222,8 @@ def _effects(args: Args) -> Effects:
     redirected = on_path("edits", path) + on_path("edits", to)
     touches = (*ensured(args, "path"), *(touch._replace(path="") for touch in redirected))
     links = ((path_resource(str(path)), to),) if path and to and not is_absent(args) else ()
-    return Effects(touches, links=links, claims=claims_on(args, "link", "path", "to owner group"))
+    claims = claims_on(args, "link", "path", "to owner group")
+    return Effects(touches, links=links, claims=claims, is_single_file=True)
 
 
 def _intent(args: Args) -> str:

@@ -178,6 +178,7 @@ class RecordingReview(TaskReview):
             needs=pending.latest(pending.needed_by(inputs.spec)),
             deletes=sorted(findings.deleted - shown),
             behind_links=findings.behind_links,
-            may_delete=bool(self._waits_for and findings.effects.deletions),
+            may_delete=bool(self._waits_for and findings.effects.deletions)
+            and not inputs.effects(inputs.spec.params).is_single_file,
         )
         return None if outlook == Outlook() else outlook

@@ -242,6 +242,18 @@ async def test_sync_whose_source_may_still_change_lists_what_it_may_delete(site)
     assert (tasks["sync"].outlook.deletes, tasks["keep"].outlook.deletes) == ([str(film)], [])
 
 
+async def test_only_a_folder_may_take_unlisted_files_with_it(site):
+    site.playbook(
+        {
+            "first": run("true"),
+            "file": {"file": {"dest": at("a"), "ensure": "absent"}},
+            "folder": {"directory": {"path": at("b"), "ensure": "absent"}},
+        }
+    )
+    tasks = (await site.check()).tasks
+    assert (tasks["file"].outlook.may_delete, tasks["folder"].outlook.may_delete) == (False, True)
+
+
 async def test_edit_in_order_is_shown_if_it_relies_on_an_earlier_task(site):
     site.playbook({"stock": write("conf", "volume=5\n"), "volume": set_volume()})
     outlook = (await site.check()).tasks["volume"].outlook
