@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import os
 from abc import abstractmethod
+from collections import Counter
 from collections.abc import Callable, Sequence
+from itertools import islice
 from pathlib import Path
 from typing import cast
 
@@ -46,6 +48,7 @@ from preflight_tui.views.clock import EngineClock, parse_timestamp, time_of_day
 from preflight_tui.views.detail import ORDERS, Order, cell_title, task_diff
 from preflight_tui.views.header import window_title
 from preflight_tui.views.parts import Parts
+from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import in_ascii
 from preflight_tui.views.store import Changes, Store
 
@@ -116,7 +119,7 @@ class RunConsole(BaseApp, Console):
         self._was_over = False
         self._review_due = False
         self.seen_question = 0
-        self._diagnostics_seen = 0
+        self._diagnostics_seen = Counter[str]()
         self._announced: set[tuple[str, str]] = set()
 
     @property
@@ -344,17 +347,17 @@ class RunConsole(BaseApp, Console):
         self.pop_screen()
 
     def _announce_diagnostics(self) -> None:
-        """Notify the operator of new diagnostics, once per group."""
-        reported, now = self.store.diagnostics, self.store.clock.now()
-        recent = reported[self._diagnostics_seen :] if self.bridge.feed.live else []
-        self._diagnostics_seen = len(reported)
-        for group in diagnostics.group_similar(
-            entry for entry in recent if now - parse_timestamp(entry.ts) < _RECENT_S
-        ):
-            if (kind := diagnostics.group_key(group[0])) not in self._announced:
-                self._announced.add(kind)
-                severity = "error" if group[0].level == "error" else "warning"
-                self.notify(diagnostics.format_group(group), severity=severity)
+        """Notify the operator of new errors and warnings, once for each name."""
+        for group in (self.store.errors, self.store.warnings):
+            for each in islice(group, self._diagnostics_seen[group.level], None):
+                kind = group.level, each.name or each.text
+                is_recent = (
+                    each.at and self.store.clock.now() - parse_timestamp(each.at) < _RECENT_S
+                )
+                if self.bridge.feed.live and is_recent and kind not in self._announced:
+                    self._announced.add(kind)
+                    self.notify(f"{group.level}: {plain(each.describe(1))}", severity=group.level)
+            self._diagnostics_seen[group.level] = len(group)
 
     def _alert_operator(self) -> None:
         """Ring the bell and, if the terminal supports it, send a desktop notification."""

@@ -446,11 +446,9 @@ def no_output_message(store: Store, row: int, column: int) -> str:
 
 def _queued_message(store: Store) -> str:
     """Return the message for a queued target, with the reason if the whole run is waiting."""
-    warnings = [
-        entry for entry in store.diagnostics if entry.level == "warning" and not entry.target
-    ]
+    warnings = [warning for warning in store.warnings if not warning.targets]
     if warnings and all(row.status == "waiting" for row in store.grid.rows):
-        return f"Not started yet: {plain(warnings[-1].summary)}"
+        return f"Not started yet: {plain(warnings[-1].text)}"
     return "Not started yet."
 
 

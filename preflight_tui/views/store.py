@@ -128,7 +128,7 @@ class Store:
         self.index: dict[Key, LineIndex] = {}
         self.stream = LineIndex()
         """The output of all targets, in arrival order."""
-        self.diagnostics: list[Diagnostic] = []
+        self.errors = Warnings("error")
         self.warnings = Warnings()
         self.last_ts = ""
         self.events = 0
@@ -256,7 +256,7 @@ class Store:
             case WireFrame():
                 self.wire.frame(event)
             case Diagnostic():
-                self.diagnostics.append(event)
+                self.errors.add(event, self._task_name)
                 self.warnings.add(event, self._task_name)
             case RunStarted():
                 self.grid.run_started(event)

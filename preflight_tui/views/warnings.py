@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
+from typing import Literal
 from urllib.parse import quote
 
 import msgspec
@@ -24,11 +25,13 @@ class RunWarning(msgspec.Struct, kw_only=True):
     ``example`` is that first target, if the words differ on others. ``repeats`` has the warning's
     name and its task's key, if that task has given one of this name before. One that
     ``comes_first`` says that the changes may be a mistake, or do less than the operator expects, so
-    it is shown before them.
+    it is shown before them. ``at`` is when the engine first gave it.
     """
 
     text: str
     detail: str
+    name: str = ""
+    at: str = ""
     tasks: dict[str, str] = {}
     targets: dict[str, None] = {}
     example: str = ""
@@ -52,9 +55,10 @@ class RunWarning(msgspec.Struct, kw_only=True):
 
 
 class Warnings:
-    """The distinct warnings of a run, in order of first appearance."""
+    """The distinct warnings of a run, or with ``level`` its errors, in order of appearance."""
 
-    def __init__(self) -> None:
+    def __init__(self, level: Literal["warning", "error"] = "warning") -> None:
+        self.level: Literal["warning", "error"] = level
         self._by_key: dict[tuple[str, str], RunWarning] = {}
         self._by_pattern: dict[tuple[str, ...], tuple[str, str]] = {}
         self._kinds: set[tuple[str, str]] = set()  # by name and task
@@ -68,22 +72,24 @@ class Warnings:
     def add(self, event: Event, task_name: Callable[[Event], str]) -> RunWarning | None:
         """Record the event if it is a warning, and return that warning if it is a new one."""
         match event:
-            case Diagnostic(level="warning"):
-                text, detail = event.summary, event.detail
+            case Diagnostic(level=self.level):
+                text, detail, at = event.summary, event.detail, event.ts
             case PluginWarning():
-                text, detail = f"plugin {event.plugin} {event.kind}: {event.detail}", ""
+                text, detail, at = f"plugin {event.plugin} {event.kind}: {event.detail}", "", ""
             case _:
                 return None
         group = event.code or event.task  # an unnamed warning of an old record is its task's own
         key = group, text
         if key not in self._by_key:  # a target may be named like a word of the text
-            key = self._by_pattern.setdefault((group, *around_name(event.target, text)), key)
+            key = self._by_pattern.setdefault((group, *_around_name(event.target, text)), key)
         is_new = key not in self._by_key
         if is_new:
             kind = event.code, event.task
             self._by_key[key] = RunWarning(
-                text=named_text(text, event.code),
+                text=named_text(text, event.code) if self.level == "warning" else text,
                 detail=detail,
+                name=event.code,
+                at=at,
                 repeats=kind if all(kind) and kind in self._kinds else None,
                 comes_first=event.code in (Warn.NEWER_COMMIT, Warn.TASK_REMOVED),
             )
@@ -156,7 +162,7 @@ def _with_repeats_counted(texts: list[str], name: str) -> list[str]:
     return [first, named_text(f"and {len(repeats)} more, which the run's log shows", name)]
 
 
-def around_name(target: str, text: str) -> list[str]:
+def _around_name(target: str, text: str) -> list[str]:
     """Return the parts of a message around the target's name, to compare it across targets."""
     if not target:
         return [text]

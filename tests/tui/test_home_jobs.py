@@ -178,7 +178,7 @@ async def test_a_target_is_fixed_and_retried_while_another_still_runs():
             await ui.press(*keys)
             await ui.sees("FINISHED")
             assert [(row.target, row.status) for row in app.store.grid.rows] == [("pc2", "ok")]
-            assert not app.store.diagnostics
+            assert [*app.store.errors, *app.store.warnings] == []
             await ui.press("escape")
             await ui.until(lambda: sum(row.has_ended for row in app.store.grid.rows) == 2)
             await ui.until(lambda: app.marked == {"pc2"})
