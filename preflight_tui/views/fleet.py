@@ -359,6 +359,13 @@ def describe_outcome(result: Result) -> Part:
     return "applied", ""
 
 
+def shown_outcome(result: Result) -> Part:
+    """Like :func:`describe_outcome`, which CSV has, but in the words of the run's report."""
+    if result.reason == Reason.UNHEALTHY:
+        return Condition.UNHEALTHY.word, "error"
+    return describe_outcome(result)
+
+
 def urgency(status: TargetStatus) -> tuple[int, ...]:
     """Return a sort key that puts the targets that are down first, then those not up to date."""
     condition = condition_of(status)

@@ -1,5 +1,6 @@
 """What a run did to each machine, in the same words for the report, Markdown, JUnit and console.
 
+Where home and ``status`` know the same state, the word is theirs.
 Every machine is counted once. Piped event lines, the last line and JSON keep the engine's statuses.
 """
 
@@ -17,6 +18,7 @@ from preflight.events import (
     TaskFinished,
     TaskStarted,
 )
+from preflight.status.answers import Condition, Configuration
 from preflight_tui.views.problems import LEFTOVERS, NOTICES, Kind, Problems
 from preflight_tui.views.script_run import is_script
 from preflight_tui.views.waves import Waves
@@ -30,10 +32,10 @@ class Outcome(NamedTuple):
     bar_style: str
 
 
-FAILED = Outcome("failed", "error", "error")
-UNHEALTHY = Outcome("unhealthy", "error", "error")
-OFFLINE = Outcome("offline", "error", "error")
-NO_LOGIN = Outcome("not logged in", "error", "error")
+FAILED = Outcome(Configuration.FAILED.word, "error", "error")
+UNHEALTHY = Outcome(Condition.UNHEALTHY.word, "error", "error")
+OFFLINE = Outcome(Condition.OFFLINE.word, "error", "error")
+NO_LOGIN = Outcome(f"with {Condition.NO_LOGIN.word}", "error", "error")
 REFUSED = Outcome("refused", "error", "error")
 UNKNOWN = Outcome("in an unknown state", "error", "error")
 HEALTH_UNKNOWN = Outcome("of unknown health", "warning", "warning")
@@ -45,13 +47,13 @@ CANCELLED = Outcome("cancelled", "cancelled", "cancelled")
 CHANGED = Outcome("changed", "would", "would")
 WOULD_CHANGE = Outcome("would change", "would", "would")
 SUCCEEDED = Outcome("succeeded", "ok", "ok")  # whether a command changed anything is not known
-HEALTHY = Outcome("healthy", "ok", "ok")
-UP_TO_DATE = Outcome("up to date", "ok", "ok")
+HEALTHY = Outcome(Condition.HEALTHY.word, "ok", "ok")
+UP_TO_DATE = Outcome(Configuration.UP_TO_DATE.word, "ok", "ok")
 OK = Outcome("ok", "ok", "ok")  # any of the five above, where only a run's totals are known
 UNCHANGED = Outcome("unchanged", "muted", "muted")  # a task could not be checked, or held back
 LEFT_AS_BEFORE = Outcome("left as before", "muted", "muted")
 NO_VERDICT = Outcome("without a health result", "muted", "muted")
-RUNNING_NOW = Outcome("running", "checking", "checking")
+RUNNING_NOW = Outcome(Configuration.RUNNING.word, "checking", "checking")
 WAITING = Outcome("waiting", "muted", "")
 NOT_STARTED = Outcome("not started", "muted", "")
 
@@ -179,10 +181,12 @@ def counted_outcomes(finished: RunFinished) -> dict[Outcome, int]:
     totals = finished.targets
     counts = {
         OK: totals.ok,
-        FAILED: totals.failed - finished.left_alone,
+        FAILED: totals.failed - finished.left_alone - finished.unhealthy,
+        UNHEALTHY: finished.unhealthy,
         REFUSED: totals.refused,
         LEFT_ALONE: finished.left_alone,
-        OFFLINE: totals.unreachable,
+        NO_LOGIN: finished.no_login,
+        OFFLINE: totals.unreachable - finished.no_login,
         CANCELLED: totals.cancelled,
         NOT_STARTED: totals.not_started,
     }

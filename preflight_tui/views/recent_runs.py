@@ -21,10 +21,12 @@ from preflight_tui.views.outcomes import (
     CANCELLED,
     FAILED,
     LEFT_ALONE,
+    NO_LOGIN,
     NOT_AS_REVIEWED,
     OFFLINE,
     OK,
     REFUSED,
+    UNHEALTHY,
     counted_outcomes,
 )
 from preflight_tui.views.parts import Parts
@@ -35,7 +37,7 @@ _LAUNCHER = re.compile(r"^! \S*preflight-app (?=(restart|stop|start|health) [\w.
 _FOLLOW_UP_S = 120  # a restart waits for the app to stay up
 _IMPLIED_BY = {
     "ok": (OK,),
-    "failed": (FAILED, REFUSED, OFFLINE, NOT_AS_REVIEWED, LEFT_ALONE),
+    "failed": (FAILED, UNHEALTHY, REFUSED, NO_LOGIN, OFFLINE, NOT_AS_REVIEWED, LEFT_ALONE),
     "refused": (REFUSED,),
     "cancelled": (CANCELLED,),
 }
@@ -138,12 +140,8 @@ def _run_line(status: TargetStatus, result: Result, now: float) -> Parts:
     outcome = (changed, "would") if result.changed else ("no changes", "ok")
     if result.run_id == status.active_run:
         outcome = ("running", "applying")
-    elif result.was_left_alone:
-        outcome = (LEFT_ALONE.word, LEFT_ALONE.style)
-    elif result.status != "ok":
-        outcome = (plain(result.status), "cancelled" if result.status == "cancelled" else "error")
-    elif result.reason and result.mode == "apply":
-        outcome = fleet.describe_outcome(result)
+    elif result.status != "ok" or (result.reason and result.mode == "apply"):
+        outcome = fleet.shown_outcome(result)
     return [
         (f"{fleet.format_age(result.at, now):>3}  ", "muted"),
         (f"{plain(result.mode):<7}", ""),

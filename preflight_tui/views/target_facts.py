@@ -133,7 +133,7 @@ def _result_line(status: TargetStatus, result: Result, now: float) -> Parts:
     changed = f"{result.changed} {status_word('changed', dry_run=result.mode == 'check')}"
     is_running = result.run_id == status.active_run
     return [
-        ("running", "applying") if is_running else fleet.describe_outcome(result),
+        ("running", "applying") if is_running else fleet.shown_outcome(result),
         (f" {ago(result.at, now)} · {plain(result.playbook)}", "muted"),
         (" · " + (one_line(result.message) or (changed if result.changed else "no changes")), ""),
     ]

@@ -649,6 +649,8 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
 
     ``status``: ok, failed, refused, cancelled or crashed. ``is_halted`` is about a rollout.
     ``left_alone`` is how many of the failed targets ran no task, because they have a newer commit.
+    ``unhealthy`` is how many of them failed only their health checks, and ``no_login`` how many of
+    the unreachable ones answered, but could not be logged in to.
     ``has_edits`` says that a target has stored this run as one with uncommitted edits. Unlike in
     ``run_started``, they may have been saved during the run.
     """
@@ -660,6 +662,8 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     elapsed_ms: float = 0
     is_halted: bool = False
     left_alone: int = 0
+    unhealthy: int = 0
+    no_login: int = 0
     has_edits: bool = False
 
 

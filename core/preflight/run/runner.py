@@ -260,6 +260,7 @@ class Runner:
             EXIT_CANCELLED: "cancelled",
         }
         counts = Counter(self._statuses.values())
+        endings = Counter(run.ending for run in self._runs.values())
         self._context.emit(
             RunFinished(
                 status="crashed" if code == EXIT_BUG else statuses.get(code, "failed"),
@@ -270,7 +271,9 @@ class Runner:
                 exit_code=code,
                 elapsed_ms=round(elapsed_s * 1000, 1),
                 is_halted=self._rollout is not None and self._rollout.halt is not None,
-                left_alone=sum(run.was_left_alone for run in self._runs.values()),
+                left_alone=endings["left_alone"],
+                unhealthy=endings["unhealthy"],
+                no_login=endings["no_login"],
                 has_edits=any(run.has_edits for run in self._runs.values()),
             )
         )

@@ -17,6 +17,7 @@ from preflight_tui.console.home.model import load_overview
 from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.views.fleet import totals
 from preflight_tui.views.parts import text_of
+from preflight_tui.views.recent_runs import recent_runs, run_result
 from preflight_tui.views.verdict import verdict_of
 from screenshots.fleet_scenes import fleet
 from tests.support.command import preflight
@@ -45,10 +46,15 @@ def make_site(folder):
 
 
 def report_words(site, run_id):
+    """Return each machine's word in the report. Home's list of runs must count the same."""
     results = Results()
-    for line in (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines():
+    lines = (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines()
+    for line in lines:
         results(decode(line))
-    return {name: word for word, names in results.outcomes().items() for name in names}
+    outcomes, listed = results.outcomes(), text_of(run_result(decode(lines[-1])))
+    bad = {f"{len(outcomes[word])} {word}" for word in BAD_WORDS & outcomes.keys()}
+    assert {count for count in listed.split(", ") if not count.endswith(" ok")} == bad
+    return {name: word for word, names in outcomes.items() for name in names}
 
 
 async def home_targets(site):
@@ -85,6 +91,9 @@ async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
                 is_bad = last_report[name] in BAD_WORDS
                 assert (verdict.symbol == "✗") == is_bad, (row, last_report)
                 assert not is_bad or (last_report[name] in row and last_report[name] in line)
+                recent = text_of(recent_runs(target, [], 0)[0].line)
+                for word in ("failed", "unhealthy"):
+                    assert (word in recent) == (last_report[name] == word)
         for answer, counts in totals(targets).items():
             assert f"{answer}: {', '.join(text_of(each.parts) for each in counts)}" in status
 

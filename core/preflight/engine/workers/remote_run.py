@@ -22,10 +22,10 @@ from preflight.events import (
     HealthChecked,
     TargetFinished,
     TargetStarted,
+    TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
 )
-from preflight.events.warning_gate import was_left_alone
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Gate
@@ -178,11 +178,12 @@ class RemoteTargetRun(TargetRun):
                 self._report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
+            case TargetUnreachableEvent():
+                self._report.login_failed = event.login_failed
             case TargetFinished():
                 self._final_event = event
                 self._report.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
-                self._report.was_left_alone = was_left_alone(event)
-                self._report.last_change = event.last_change
+                self._report.note_end(event)
                 self._calls.put_nowait(None)
             case _:
                 pass

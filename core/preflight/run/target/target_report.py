@@ -52,7 +52,9 @@ class TargetReport:
         """A warning that is set to ``error``, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
         self.has_unreviewed_change = False
-        self.was_left_alone = False
+        self.login_failed = False
+        self.ending = ""
+        """The field of ``run_finished`` that counts this target beside its status, if any."""
         self.last_change: LastChange | None = None  # once it has finished
 
     def started(self) -> None:
@@ -218,7 +220,7 @@ class TargetReport:
         return self.finished("refused", reason=violations[0].reason, message=message)
 
     def unreachable(self, exc: PreflightError) -> str:
-        login_failed = not isinstance(exc, TargetOfflineError)
+        self.login_failed = login_failed = not isinstance(exc, TargetOfflineError)
         self._context.emit(
             TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
         )
@@ -250,10 +252,18 @@ class TargetReport:
             noted_halts=self.noted_halts,
             warning=warning,
         )
-        self.was_left_alone = was_left_alone(event)
-        self.last_change = event.last_change
+        self.note_end(event)
         self._context.emit(event)
         return status
+
+    def note_end(self, event: TargetFinished) -> None:
+        self.last_change = event.last_change
+        endings = {
+            "left_alone": was_left_alone(event),
+            "unhealthy": event.reason == Reason.UNHEALTHY,
+            "no_login": event.status == "unreachable" and self.login_failed,
+        }
+        self.ending = next(filter(endings.get, endings), "")
 
 
 def _display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:

@@ -81,9 +81,9 @@ class TargetRun:
         return self._report.has_unreviewed_change
 
     @property
-    def was_left_alone(self) -> bool:
-        """Whether the target ran no task, because it has a newer commit."""
-        return self._report.was_left_alone
+    def ending(self) -> str:
+        """The field of ``run_finished`` that counts this target beside its status, if any."""
+        return self._report.ending
 
     @property
     def has_edits(self) -> bool:

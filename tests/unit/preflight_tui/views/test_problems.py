@@ -58,7 +58,7 @@ CASES = [
     ("failed", "failed", [TaskFinished(**TASK, status="failed", error="disk full")]),
     ("offline", "unreachable", [TargetUnreachableEvent(target="a", reason="no route")]),
     (
-        "not logged in",
+        "with no login",
         "unreachable",
         [TargetUnreachableEvent(target="a", reason="wrong password", login_failed=True)],
     ),

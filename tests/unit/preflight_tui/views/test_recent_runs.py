@@ -12,7 +12,7 @@ from preflight_tui.views.parts import text_of
 from preflight_tui.views.recent_runs import is_follow_up, run_result
 
 
-def finished(status, *, is_halted=False, left_alone=0, **counts):
+def finished(status, *, is_halted=False, left_alone=0, no_login=0, **counts):
     targets = TargetCounts(**counts)
     return RunFinished(
         status=status,
@@ -21,6 +21,7 @@ def finished(status, *, is_halted=False, left_alone=0, **counts):
         exit_code=1,
         is_halted=is_halted,
         left_alone=left_alone,
+        no_login=no_login,
     )
 
 
@@ -35,6 +36,7 @@ def finished(status, *, is_halted=False, left_alone=0, **counts):
         ),
         (finished("failed", failed=2, left_alone=2), "2 left alone"),
         (finished("failed", failed=3, left_alone=2), "1 failed, 2 left alone"),
+        (finished("failed", unreachable=3, no_login=1), "1 with no login, 2 offline"),
         (finished("crashed", ok=1), "crashed: 1 ok"),
         (finished("failed", ok=1), "failed: 1 ok"),
         (finished("cancelled"), "cancelled: no machines"),
