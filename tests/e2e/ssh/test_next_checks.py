@@ -60,11 +60,15 @@ async def test_each_task_is_one_request_and_finds_what_the_last_one_left(servers
     assert scripts.call_count == 1 + 6
 
 
-async def test_a_source_that_the_change_rewrites_is_read_again(servers, folder, scripts):
-    for name in ("source", "copy"):
+@pytest.mark.parametrize("param", ["src", "content_template"])
+@pytest.mark.parametrize("existing", [["copy"], ["copy", "source"]])
+async def test_a_source_that_the_change_writes_is_read_afterwards(
+    servers, folder, scripts, param, existing
+):
+    for name in existing:
         (folder / name).write_text("old")
         (folder / name).chmod(0o666)  # SSH logs in to another account
-    copy = {"file": {"src": f"{folder}/source", "dest": f"{folder}/copy"}}
+    copy = {"file": {param: f"{folder}/source", "dest": f"{folder}/copy"}}
     await run_tasks(ssh_target(servers.get()), folder, run(f"echo new >{folder}/source"), copy)
     assert (folder / "copy").read_text() == "new\n"
 

@@ -115,6 +115,8 @@ class CheckPrefetcher:
         """Return the batch that the next task will send if the change of this one succeeds."""
         self.invalidate(index)
         self._due_commands.discard(index)
+        if index + 1 in self._prefetched:
+            return None
         for position, own in islice(self._upcoming(index, MAX_BATCH, MAX_BATCH, ctx), 1):
             if position not in self._prefetched:
                 checks = chain(own, *self._batched_with(position, own).values())

@@ -221,14 +221,14 @@ class Session:
 
     async def _end_follower(self, within_s: float | None) -> None:
         """Wait until the agent is free for a call. Stop the checks after a timeout or a cancel."""
-        if (follower := self._follower) is None:
-            return
-        try:
-            await asyncio.wait([follower.ended], timeout=within_s)
-        finally:
-            await self._abort(follower, None, "call")
-            self._operations.pop(follower.number, None)
-            self._follower = None
+        while (follower := self._follower) is not None:
+            try:
+                await asyncio.wait([follower.ended], timeout=within_s)
+            finally:
+                await self._abort(follower, None, "call")
+                self._operations.pop(follower.number, None)
+                if self._follower is follower:  # else another waiter has already sent a change
+                    self._follower = None
 
     async def send(
         self, operation: Operation, *requests: Request, needs: Iterable[Script] = ()
