@@ -61,7 +61,7 @@ from preflight.modules.folders.update import Updated, update_folder
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.support.base import Applied, Diff, StateModule
 from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.modules.support.effects import excludes, with_permissions
 from preflight.modules.support.elevation import in_protected_folder
 from preflight.modules.support.params import (
@@ -184,7 +184,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
 
         async def list_dest() -> Tree:
-            if goal.lists_by_source:
+            # Windows lists one folder at a time anyway, and a share's failed login is not repeated.
+            if goal.lists_by_source or (params.remote_src and is_windows(ctx)):
                 await reading
             return await scan_dest(goal, ctx)
 
