@@ -18,6 +18,7 @@ class Advice(StrEnum):
     ALLOW_LONGER_STEP = "; if the machine is slow, raise --timeout"
     APPLY_IGNORING = "an apply with --ignore-warning {warning}"
     ASK_SUDO_PASSWORD = ", or add --ask-sudo-password"  # not a password
+    CHANGE_CONTROLLER = "; to change this computer instead, pass -t {name}"
     CHOOSE_FOLDER = ", or choose another --dir"
     EXEC_AS_USER = ", or exec --become-user NAME"
     GO_BACK = "go back on purpose with --ignore-warning {warning}"

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 
+from preflight.advice import Advice
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
 from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
@@ -53,8 +54,9 @@ def _unasked_placeholder(prepared: Prepared) -> list[Problem]:
     is_chosen = prepared.request.targets or any(file.targets for file in prepared.playbook.files)
     if is_chosen or not project.has_only_placeholders:
         return []
-    fix = "add one with n in preflight-tui, or in preflight.yml; to change this computer instead"
-    return [Problem(f"the inventory has no machine yet: {fix}, pass -t {project.hosts[0].name}")]
+    fix = "add one with n in preflight-tui, or in preflight.yml"
+    fix += Advice.CHANGE_CONTROLLER.format(name=project.hosts[0].name)
+    return [Problem(f"the inventory has no machine yet: {fix}")]
 
 
 def _ask_about_become(prepared: Prepared) -> None:
