@@ -37,7 +37,7 @@ from preflight.text import escape_controls
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.differences import is_conditional
-from preflight_tui.views.outcomes import LEFT_ALONE
+from preflight_tui.views.outcomes import LEFT_ALONE, NO_LOGIN
 from preflight_tui.views.outlook import headline, is_waiting
 from preflight_tui.views.own_scripts import OwnScripts
 from preflight_tui.views.problems import NOTICES
@@ -215,9 +215,10 @@ class _Report:
 
     def _finish(self, event: RunFinished) -> None:
         for word, targets in self._results.outcomes().items():
+            value = "not logged in" if word == NO_LOGIN.word else word  # scripts may read it
             for target in targets:
                 properties = Element("properties")
-                SubElement(properties, "property", name="outcome", value=word)
+                SubElement(properties, "property", name="outcome", value=value)
                 self._suite(target).insert(0, properties)
         self._name_shared_causes()
         _add_errors(self._root, self._results.loose_errors.lines())

@@ -78,7 +78,8 @@ def test_every_form_has_the_same_outcome(word, status, events):
     assert f"1 machine {word}." in as_text(run)
     assert f"1 machine {word}." in as_markdown(run)
     assert store_of(run).outcome_of(0, is_over=True).word == word
-    assert fromstring(junit).find(".//property").attrib == {"name": "outcome", "value": word}
+    released = {"with no login": "not logged in"}.get(word, word)
+    assert fromstring(junit).find(".//property").attrib == {"name": "outcome", "value": released}
     if status in ("failed", "refused", "unreachable"):
         message = fromstring(junit).find(".//*[@type]").get("message")
         assert f" on a: {message}\n" in as_markdown(run)
