@@ -18,6 +18,7 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 ACTIONS = files("preflight.project.actions")
+WINDOWS_10 = {"os": {"name": "Windows 10"}}
 PROFILES = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows NT\CurrentVersion\ProfileList"
 
 
@@ -32,11 +33,12 @@ async def apply_action(bench, action, **inputs):
     variables = {name: spec.get("default") for name, spec in declared.items()} | inputs
     scope, changes = Scope(vars=variables), []
     for task in tasks_of(action).values():
-        if not evaluate_condition(task.get("when", "true"), scope):
-            continue
         for module in {"registry", "power_plan"} & task.keys():
             for item in render(task.get("for_each", [None]), scope):
-                args = render(task[module], Scope(vars=variables, item={"item": item}))
+                own = Scope(vars=variables, facts=WINDOWS_10, item={"item": item})
+                if not evaluate_condition(task.get("when", "true"), own):
+                    continue
+                args = render(task[module], own)
                 if found := (await bench.check(module, **args)).changes:
                     await bench.apply(module, **args)
                     changes += found

@@ -124,8 +124,8 @@ async def test_a_machine_is_loading_after_a_run_until_its_new_state_is_known(tmp
         await ui.until(lambda: not ui.app.at_home and ui.app.over)
         ui.app.action_home_screen()
         await ui.pilot.pause()
-        assert "loading" not in ui.text
-        assert "1 to apply" in ui.text or ui.app.home.updating == {"here"}
+        (row,) = [line for line in ui.text.splitlines() if "✓ here" in line]
+        assert ("loading" if ui.app.home.updating else "to apply") in row
         await ui.sees("1 to apply")
         await ui.until(lambda: not ui.app.home.updating)
 

@@ -41,6 +41,7 @@ EXCLUDED = {
         "needs a CMS; see ssh/test_cms_plugin.py"
     ),
     r"preflight (\w+ exhibits.yml.*|\w+ -t minerals .*)": "see vm/test_app.py",
+    r"preflight fetch -t all 'C:.*": "needs a Windows PC; see fetch/test_fetch.py",
     r"preflight exec .* journalctl .*": "needs systemd",
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",

@@ -457,9 +457,9 @@ def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
     site.run("check", "site.yml", "--save", "seen.json")
     site.run("apply", "--reviewed", "seen.json")
     assert {name: site.read(name) for name in expected} == expected
-    assert "to check" not in site.run("status")
+    assert '"edited"' not in site.run("status", "--output", "json")
     site.edit("actions/kiosk/files/preflight.yml", "own", "later")
-    assert "playbooks: 1 to check" in site.run("status")
+    assert '"edited"' in site.run("status", "--output", "json")
     expected["preflight.yml.out"] = "later"
 
     site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))

@@ -32,7 +32,7 @@ class _PreloadedTrial(Trial):
         (self.logs / f"{name}.log").write_text(result.out + result.err)
         if result.code:
             raise StepFailed(f"exit code {result.code}\n{result.out}{result.err}")
-        return result.out
+        return result.out + result.err
 
 
 @contextmanager

@@ -291,7 +291,7 @@ async def _exec_joined(
     """Return the results of the scripts that finished, or none if the output is incomplete."""
     script = prologue + join_scripts(tuple(scripts))
     # No output can guess the marker, and yet equal batches make equal requests.
-    marker = hashlib.sha256(_SALT + script.encode(errors="replace")).hexdigest()[:24]
+    marker = hashlib.sha256(_SALT + script.encode(errors="surrogatepass")).hexdigest()[:24]
     limit = DEFAULT_KEEP_BYTES * len(scripts)
     result = await ctx.exec(f"pf_mark={marker}\n{script}", short=True, keep_bytes=limit)
     output, *sections = result.stdout.split(f"\036{marker} ".encode())
