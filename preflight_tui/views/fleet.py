@@ -361,8 +361,8 @@ def describe_outcome(result: Result) -> Part:
 
 def shown_outcome(result: Result) -> Part:
     """Like :func:`describe_outcome`, which CSV has, but in the words of the run's report."""
-    if result.reason == Reason.UNHEALTHY:
-        return Condition.UNHEALTHY.word, "error"
+    if result.reason in (Condition.UNHEALTHY, Condition.OFFLINE, Condition.NO_LOGIN):
+        return Condition(result.reason).word, "error"
     return describe_outcome(result)
 
 

@@ -24,6 +24,7 @@ from preflight.events import (
     RunStarted,
     TargetFinished,
     TargetStarted,
+    TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
     Verdict,
@@ -60,6 +61,7 @@ _RELEVANT = {
     b'{"type":"health_checked"': b"",
     b'{"type":"target_started"': b'"health":[{',
     b'{"type":"target_finished"': b"",
+    b'{"type":"target_unreachable"': b"",
     b'{"type":"rollout_planned"': b"",
     b'{"type":"run_started"': b"",
 }
@@ -69,7 +71,8 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """One run's outcome on a target. ``status`` is ``unfinished`` if none was recorded.
 
     ``reason`` is the target's, or else says that a review withheld a change. For a target that
-    was left alone, it is the name of the warning.
+    was left alone, it is the name of the warning. For one that was not reached, it is ``offline``
+    or ``no_login``, unless an earlier release has stored it.
     """
 
     at: str
@@ -282,6 +285,8 @@ class _Summary:
             self._set_health(run, event)
         elif isinstance(event, TargetStarted):
             self._begin_health(run, event)
+        elif isinstance(event, TargetUnreachableEvent) and examines_tasks:
+            self._note_no_contact(run, event)
         elif isinstance(event, RolloutPlanned):
             for wave in event.waves:
                 for target in set(wave.targets).difference(wave.passed, event.offline):
@@ -383,8 +388,14 @@ class _Summary:
         result = self._result(event, run)
         message = _first_line(event.message) or result.message
         reason = Warn.NEWER_COMMIT.value if was_left_alone(event) else event.reason or result.reason
+        if event.status == "unreachable":
+            reason = result.reason or reason
         result = replace(result, at=event.ts, status=event.status, message=message, reason=reason)
         self._set_result(event.target, run, None if event.status == "not_started" else result)
+
+    def _note_no_contact(self, run: Run, event: TargetUnreachableEvent) -> None:
+        reason = "no_login" if event.login_failed else "offline"
+        self._set_result(event.target, run, replace(self._result(event, run), reason=reason))
 
     def _result(self, event: Event, run: Run) -> Result:
         for result in self._targets[event.target].results:

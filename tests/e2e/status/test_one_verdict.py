@@ -92,7 +92,7 @@ async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
                 assert (verdict.symbol == "✗") == is_bad, (row, last_report)
                 assert not is_bad or (last_report[name] in row and last_report[name] in line)
                 recent = text_of(recent_runs(target, [], 0)[0].line)
-                for word in ("failed", "unhealthy"):
+                for word in BAD_WORDS:
                     assert (word in recent) == (last_report[name] == word)
         for answer, counts in totals(targets).items():
             assert f"{answer}: {', '.join(text_of(each.parts) for each in counts)}" in status
