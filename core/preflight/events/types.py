@@ -466,6 +466,7 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     ``last_change`` is set if the target has stored this run as its last change.
     Outside a rollout, ``noted_halts`` is set if the target remembers a rollout.
     ``warning`` is the name of the warning, set to ``error``, that failed it outside any task.
+    ``no_contact`` says why it is unreachable: ``offline`` or ``no_login``.
     """
 
     status: str
@@ -478,6 +479,7 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     last_change: LastChange | None = None
     noted_halts: NotedHalts | None = None
     warning: str = ""
+    no_contact: str = ""
 
 
 class TargetCounts(msgspec.Struct, frozen=True, kw_only=True):

@@ -24,7 +24,6 @@ from preflight.events import (
     RunStarted,
     TargetFinished,
     TargetStarted,
-    TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
     Verdict,
@@ -61,7 +60,6 @@ _RELEVANT = {
     b'{"type":"health_checked"': b"",
     b'{"type":"target_started"': b'"health":[{',
     b'{"type":"target_finished"': b"",
-    b'{"type":"target_unreachable"': b"",
     b'{"type":"rollout_planned"': b"",
     b'{"type":"run_started"': b"",
 }
@@ -71,8 +69,7 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """One run's outcome on a target. ``status`` is ``unfinished`` if none was recorded.
 
     ``reason`` is the target's, or else says that a review withheld a change. For a target that
-    was left alone, it is the name of the warning. For one that was not reached, it is ``offline``
-    or ``no_login``, unless an earlier release has stored it.
+    was left alone, it is the name of the warning. An unreachable one has its ``no_contact``.
     """
 
     at: str
@@ -285,8 +282,6 @@ class _Summary:
             self._set_health(run, event)
         elif isinstance(event, TargetStarted):
             self._begin_health(run, event)
-        elif isinstance(event, TargetUnreachableEvent) and examines_tasks:
-            self._note_no_contact(run, event)
         elif isinstance(event, RolloutPlanned):
             for wave in event.waves:
                 for target in set(wave.targets).difference(wave.passed, event.offline):
@@ -387,15 +382,10 @@ class _Summary:
         self._ledger(event.target).finish_target(run, tasks_ended)
         result = self._result(event, run)
         message = _first_line(event.message) or result.message
-        reason = Warn.NEWER_COMMIT.value if was_left_alone(event) else event.reason or result.reason
-        if event.status == "unreachable":
-            reason = result.reason or reason
+        reason = event.no_contact or event.reason or result.reason
+        reason = Warn.NEWER_COMMIT.value if was_left_alone(event) else reason
         result = replace(result, at=event.ts, status=event.status, message=message, reason=reason)
         self._set_result(event.target, run, None if event.status == "not_started" else result)
-
-    def _note_no_contact(self, run: Run, event: TargetUnreachableEvent) -> None:
-        reason = "no_login" if event.login_failed else "offline"
-        self._set_result(event.target, run, replace(self._result(event, run), reason=reason))
 
     def _result(self, event: Event, run: Run) -> Result:
         for result in self._targets[event.target].results:

@@ -22,7 +22,6 @@ from preflight.events import (
     HealthChecked,
     TargetFinished,
     TargetStarted,
-    TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
 )
@@ -178,8 +177,6 @@ class RemoteTargetRun(TargetRun):
                 self._report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
-            case TargetUnreachableEvent():
-                self._report.login_failed = event.login_failed
             case TargetFinished():
                 self._final_event = event
                 self._report.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED

@@ -52,9 +52,8 @@ class TargetReport:
         """A warning that is set to ``error``, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
         self.has_unreviewed_change = False
-        self.login_failed = False
         self.ending = ""
-        """The field of ``run_finished`` that counts this target beside its status, if any."""
+        """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.last_change: LastChange | None = None  # once it has finished
 
     def started(self) -> None:
@@ -220,14 +219,17 @@ class TargetReport:
         return self.finished("refused", reason=violations[0].reason, message=message)
 
     def unreachable(self, exc: PreflightError) -> str:
-        self.login_failed = login_failed = not isinstance(exc, TargetOfflineError)
+        login_failed = not isinstance(exc, TargetOfflineError)
         self._context.emit(
             TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
         )
         self.health_unknown("after", UNREACHABLE + exc.message)
         for task in self._plan.tasks[:1]:
             self.outcomes.record(task.key, "unreachable")
-        return self.finished("unreachable", reason=exc.reason, message=exc.message)
+        cause = "no_login" if login_failed else "offline"
+        return self.finished(
+            "unreachable", reason=exc.reason, message=exc.message, no_contact=cause
+        )
 
     def _cancel_tasks(self, request: CancelRequest) -> None:
         """Count all tasks as cancelled if the request names this target, not the whole run."""
@@ -236,7 +238,13 @@ class TargetReport:
                 self.outcomes.record(task.key, "cancelled")
 
     def finished(
-        self, status: str, *, reason: str = "", message: str = "", warning: str = ""
+        self,
+        status: str,
+        *,
+        reason: str = "",
+        message: str = "",
+        warning: str = "",
+        no_contact: str = "",
     ) -> str:
         checks = self._plan.health_of_apply if self.health_digest else []
         event = TargetFinished(
@@ -251,6 +259,7 @@ class TargetReport:
             last_change=self.change_tracker.written,
             noted_halts=self.noted_halts,
             warning=warning,
+            no_contact=no_contact,
         )
         self.note_end(event)
         self._context.emit(event)
@@ -258,12 +267,8 @@ class TargetReport:
 
     def note_end(self, event: TargetFinished) -> None:
         self.last_change = event.last_change
-        endings = {
-            "left_alone": was_left_alone(event),
-            "unhealthy": event.reason == Reason.UNHEALTHY,
-            "no_login": event.status == "unreachable" and self.login_failed,
-        }
-        self.ending = next(filter(endings.get, endings), "")
+        own = "unhealthy" if event.reason == Reason.UNHEALTHY else event.no_contact
+        self.ending = "left_alone" if was_left_alone(event) else own
 
 
 def _display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:

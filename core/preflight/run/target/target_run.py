@@ -82,7 +82,7 @@ class TargetRun:
 
     @property
     def ending(self) -> str:
-        """The field of ``run_finished`` that counts this target beside its status, if any."""
+        """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         return self._report.ending
 
     @property
