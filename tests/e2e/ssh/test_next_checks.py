@@ -82,6 +82,12 @@ async def test_the_output_of_a_command_stays_its_own(servers, folder, scripts, f
     assert (sorted(lines), scripts.call_count) == (["err", "out"], 1)
 
 
+async def test_nothing_travels_with_a_task_that_has_a_timeout(servers, folder, scripts):
+    tasks = run("true", timeout=600), {"directory": {"path": str(folder)}}
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert ([task.status for task in finished], scripts.call_count) == (["changed", "ok"], 2)
+
+
 async def test_checks_do_not_follow_a_failed_change(servers, folder, scripts, folder_check):
     folder_check(f"echo >>{folder}/checks")
     tasks = run("exit 3", ignore_errors=True), {"directory": {"path": str(folder)}}
