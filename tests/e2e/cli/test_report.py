@@ -75,10 +75,19 @@ def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
         marker.unlink()
     write_inventory(site, [*KIOSKS, "basement"])
     retry = preflight(site, *suggested(apply)).out
-    assert "3 machines changed." in retry
+    assert "s: targets 3 ok; " in retry.splitlines()[-1]
     assert re.findall(r"^[+~] (\w+)", retry, re.M) == re.findall(r"^[+~] (\w+)", check.out, re.M)
     write_inventory(site, KIOSKS)
     assert on_terminal(site, "apply", "site.yml").out == "Nothing to do: 8 machines up to date.\n"
+
+
+@pytest.mark.parametrize("command", ["check", "apply", "health"])
+def test_a_log_counts_the_machines_once_in_its_last_line(site, command):
+    (site / "site.yml").write_text(SITE + "health: [{shell: {cmd: 'true'}}]\n")
+    *before, last = preflight(site, command, "site.yml").out.splitlines()
+    assert re.search(r" FAILED in .* s: targets 8 ok, 1 unreachable; .*exit \d$", last)
+    assert "! Offline: basement" in before
+    assert not re.search(r"\d offline|Health checks pass", "\n".join(before))
 
 
 def test_halted_rollout(site, snapshot):

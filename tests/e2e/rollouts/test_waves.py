@@ -122,7 +122,7 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
     site.apply("--waves", "1", code=1)
     output = site.run("retry", "-e", "value=2")
     assert "3 ok" in output
-    assert "2 machines changed, 1 left as before" in output
+    assert "2 machines changed, 1 left as before" in site.run("replay", "--output", "markdown")
     assert "a: passed earlier, so only apply" in output
     assert values(site) == ["1", "2", "2"]
     assert "nothing is left to retry" in site.run("retry")

@@ -35,7 +35,10 @@ def report_lines(
     width: int = 0,
     warnings: Sequence[RunWarning] = (),
 ) -> list[Parts]:
-    """Return the report. Without ``width`` it follows a log, which has the output of tasks."""
+    """Return the report. Without ``width`` it is part of a log.
+
+    The log has the output of tasks, and its last line has the counts.
+    """
     layout = Layout(results.run.targets, width, in_full=results.in_full)
     for_review = results.is_check and invocation is not None and invocation.review_file is not None
     changes = ChangeText(results.differences, layout, for_review=for_review)
@@ -53,12 +56,12 @@ def report_lines(
         trouble += layout.heading([(f"! {words}", "warning")], names, _MAX_NAMES)
     trouble += _halt(results, layout)
 
-    totals = totals_text(results, end)
+    totals = totals_text(results, end, with_counts=bool(width))
     closing: list[Parts] = []
     for text in (
         re.split(r"(?<=[:.]) (?=\d+ machine)", totals) if 0 < width < len(totals) else [totals]
     ):
-        closing += layout.wrap(text, "bold", indent="")
+        closing += layout.wrap(text, "bold", indent="") if text else []
     if uploads := results.uploads.describe(is_check=results.is_check):
         closing += layout.wrap(uploads, indent="")
     step = next_step(results, end, invocation)
@@ -166,43 +169,47 @@ def without_causes(reason: str, results: Results) -> str:
     return reason
 
 
-def totals_text(results: Results, end: RunFinished) -> str:
-    """Count the changes, and the machines by their outcome."""
+def totals_text(results: Results, end: RunFinished, *, with_counts: bool = True) -> str:
+    """Say how the run has ended, and count the changes, and the machines by their outcome."""
     outcomes = results.outcomes()
     counts = [
         f"{len(targets) if index else pluralize(len(targets), 'machine')} {word}"
         for index, (word, targets) in enumerate(outcomes.items())
     ]
     machines = ", ".join(counts) or "no machines"
-    changes = results.change_count()
-    if results.is_command or results.run.health_only:
-        text = f"{machines}."
-    elif list(outcomes) == [UP_TO_DATE.word] and end.status == "ok":
-        text = f"Nothing to do{' for these tags' if results.has_tags else ''}: {machines}."
-    elif results.is_check:
-        found = f"{pluralize(changes, 'change')} to make: " if changes else ""
-        text = f"{found}{machines}. Nothing was changed."
-    elif changes:
-        took = format_duration(end.elapsed_ms / 1000)
-        text = f"{pluralize(changes, 'change')} made in {took}: {machines}."
-    else:  # a failed or stopped task may have changed something
-        text = f"{machines}."
-    if results.healthy and not results.run.health_only:
+    sentences = [_ending(results, end)]
+    if list(outcomes) == [UP_TO_DATE.word] and end.status == "ok":
+        idle = "Nothing to do for these tags" if results.has_tags else "Nothing to do"
+        sentences.append(f"{idle}: {machines}." if with_counts else f"{idle}.")
+    else:
+        if with_counts:
+            sentences.append(f"{_changes(results, end)}{machines}.")
+        if results.is_check and not results.run.health_only:
+            sentences.append("Nothing was changed.")
+    if with_counts and results.healthy and not results.run.health_only:
         is_all = len(results.healthy) == len(results.statuses)
-        text += " Health checks pass" + ("." if is_all else f" on {len(results.healthy)}.")
+        sentences.append("Health checks pass" + ("." if is_all else f" on {len(results.healthy)}."))
+    return " ".join(filter(None, sentences))
+
+
+def _changes(results: Results, end: RunFinished) -> str:
+    """Count the changes, but never as 0: a failed or stopped task may have changed something."""
+    if results.is_command or not (count := results.change_count()):
+        return ""
+    took = format_duration(end.elapsed_ms / 1000)
+    return f"{pluralize(count, 'change')} {'to make' if results.is_check else f'made in {took}'}: "
+
+
+def _ending(results: Results, end: RunFinished) -> str:
+    """Say what has ended the run early, or that a rollout is done but not all is well."""
     if end.status == "crashed":
-        return f"An internal error ended the run. {text}"
+        return "An internal error ended the run."
     if _was_cut_short(results):
-        return f"Halted. {text}"
+        return "Halted."
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
-        return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}. {text}"
+        return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}."
     if results.has_only_loose_errors:
-        return f"Failed on a warning that is set to error. {text}"
-    return _rollout_ending(results) + text
-
-
-def _rollout_ending(results: Results) -> str:
-    """Say that a rollout has reached its end, if not all of its machines are well."""
+        return "Failed on a warning that is set to error."
     if results.waves.plan is None:
         return ""
     outcomes = results.outcomes()
@@ -211,4 +218,4 @@ def _rollout_ending(results: Results) -> str:
         troubles.append(f"{count} failed")
     if count := len(outcomes.get("unhealthy", ())):
         troubles.append(f"{count} {'is' if count == 1 else 'are'} unhealthy")
-    return f"Done, but {' and '.join(troubles)}. " if troubles else ""
+    return f"Done, but {' and '.join(troubles)}." if troubles else ""
