@@ -35,7 +35,7 @@ from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.differences import Differences
 from preflight_tui.views.outlook import is_waiting
-from preflight_tui.views.own_names import OwnNames, Pattern
+from preflight_tui.views.own_names import Pattern
 from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain, plain_output
 from preflight_tui.views.wording import pluralize
@@ -73,7 +73,7 @@ LEFTOVERS = (Kind.NOT_CLEANED_UP, Kind.SURVIVED)
 
 
 class Cause(msgspec.Struct):
-    """Why a problem arose, by target. The texts are alike, as ``group_failures`` decides."""
+    """Why a problem arose, by target. The texts differ only in own names and incidentals."""
 
     texts: dict[str, str] = {}
     outputs: dict[tuple[str, ...], list[str]] = {}
@@ -98,10 +98,13 @@ class _Report(NamedTuple):
 
 
 class Problem(msgspec.Struct):
+    """What went wrong in one of the user's tasks, or outside any if the key ``task`` is empty."""
+
     kind: Kind
+    task: str
     headline: str
     reports: list[_Report] = []
-    causes: dict[int, Cause] = {}
+    causes: dict[Pattern, Cause] = {}
     """The reports in groups. ``Problems.all`` fills it."""
 
     @property
@@ -139,6 +142,7 @@ class Problems:
         """Called with each problem that the current event adds to its target, and the cause."""
         self.hides_output = False
         self.needs_apply = False  # a retry was refused, or may have no task to run
+        self.needs_waves = False  # a halt is open, and neither flags nor playbook have any
         self.is_checkout_stale = False
         self.lacks_own_commit = False  # one that was applied from this very checkout
 
@@ -148,12 +152,12 @@ class Problems:
             problem.causes = problem.causes or self._causes(problem.reports)
         return [each for kind in Kind for each in found if each.kind is kind]
 
-    def _causes(self, reports: Sequence[_Report]) -> dict[int, Cause]:
-        causes: dict[int, Cause] = {}
-        texts = [(report.target, report.text) for report in reports]
-        groups = group_failures(texts, self._differences.own_names)
-        for group, (target, text, output) in zip(groups, reports, strict=True):
-            cause = causes.setdefault(group, Cause())
+    def _causes(self, reports: Sequence[_Report]) -> dict[Pattern, Cause]:
+        causes: dict[Pattern, Cause] = {}
+        texts = [(report.target, [report.text]) for report in reports]
+        patterns = self._differences.own_names.patterns(texts, _INCIDENTAL)
+        for (pattern,), (target, text, output) in zip(patterns, reports, strict=True):
+            cause = causes.setdefault(pattern, Cause())
             cause.texts[target] = text
             if output:
                 cause.outputs.setdefault(output, []).append(target)
@@ -175,6 +179,10 @@ class Problems:
             for report in problem.reports
             if report.target == target
         ]
+
+    def lose(self, target: str) -> None:
+        """Note that the events have ended while a task was running on a target."""
+        self._add(Kind.SURVIVED, Event(target=target), "the engine exited during a task")
 
     def kinds_of(self, target: str) -> set[Kind]:
         return self._kinds.get(target, set())
@@ -204,11 +212,15 @@ class Problems:
                     self.is_checkout_stale |= each.reason == Reason.STALE_RETRY
                     is_review = each.reason == Reason.NOT_AS_REVIEWED
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
-                    self._add(kind, event, each.message, self._differences.user_task(each.task))
+                    is_retry = each.reason in (Reason.NOT_RESUMABLE, Reason.STALE_RETRY)
+                    task = ("", "The retry") if is_retry else self._differences.user_task(each.task)
+                    self._add(kind, event, each.message, task)
             case Diagnostic(is_own_commit=True):
                 self.lacks_own_commit = True
             case Diagnostic(code=Warn.NEWER_COMMIT):
                 self.is_checkout_stale = True
+            case Diagnostic(code=Warn.ROLLOUT_STOPPED):
+                self.needs_waves = True
             case HealthChecked() if event.phase != "before":
                 self._health_checked(event)
             case TargetOpCancelled() if event.how == UNCONFIRMED:
@@ -337,19 +349,12 @@ class Problems:
         headline = kind.value.format(task=name or "The playbook")
         if kind is Kind.NOT_AS_REVIEWED and not name:
             headline = "The review does not cover"
-        problem = self._problems.setdefault((kind, key), Problem(kind, headline))
+        problem = self._problems.setdefault((kind, key), Problem(kind, key, headline))
         problem.reports.append(_Report(event.target, text, tuple(output)))
         problem.causes = {}
         self._kinds.setdefault(event.target, set()).add(kind)
         if self.on_report is not None:
             self.on_report(problem, text)
-
-
-def group_failures(failures: Sequence[tuple[str, str]], own_names: OwnNames) -> list[int]:
-    """Given machines with an error each, return a number for each that is equal for one cause."""
-    groups: dict[Pattern, int] = {}
-    patterns = own_names.patterns([(machine, [text]) for machine, text in failures], _INCIDENTAL)
-    return [groups.setdefault(pattern, len(groups)) for (pattern,) in patterns]
 
 
 def without_condition(error: str) -> str:

@@ -161,7 +161,9 @@ class Store:
         self.clock.stop()
         if self.grid.finished is None:
             self.plugins.end()
-            for number in range(len(self.grid.rows)):
+            for number, row in enumerate(self.grid.rows):
+                if self.grid.running(number):
+                    self.problems.lose(row.target)
                 for column in self.grid.running(number):
                     self.grid.set_state(number, column, State.LOST)
 

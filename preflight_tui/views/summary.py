@@ -13,8 +13,8 @@ from preflight_tui.views.clock import format_duration, format_stopwatch
 from preflight_tui.views.detail import glyph, state_reason
 from preflight_tui.views.header import elapsed_s, run_state, task_counts
 from preflight_tui.views.parts import Part, Parts, label, text_of
-from preflight_tui.views.problems import group_failures
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.problems import NOTICES, Cause, Problem
+from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.states import State
 from preflight_tui.views.store import Store
 from preflight_tui.views.unfinished import has_unfinished
@@ -26,14 +26,19 @@ _MAX_FAILURES = 10  # in the exit summary
 
 
 class ProblemRow(NamedTuple):
-    """A line of the summary: one cause that ``rows`` share, with its first cell in the grid."""
+    """The line for one cause of a problem. ``column`` is the first row's cell, or -1."""
 
-    row: int
+    rows: list[int]
     column: int
     symbol: Part
+    subject: str
     reason: str
-    rows: list[int]
-    parts: Parts
+    machines: str = ""
+
+    @property
+    def parts(self) -> Parts:
+        names, subject = (f" {self.machines}  ", "bold"), (f"{self.subject}  ", "")
+        return [self.symbol, names, subject, (self.reason, "error")]
 
 
 def result_lines(store: Store, *, live: bool, record: str, replay: bool = False) -> list[Parts]:
@@ -68,31 +73,52 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
 
 
 def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:
-    """Return the failed, unreachable and unapproved tasks, grouping similar ones.
+    """Return a line for each cause of the failures that the report lists, in the grid's order.
 
     With a ``width``, target and task names get at most 30% each, leaving space for the reason.
     Without one, names are not abbreviated.
     """
-    found = [
-        ProblemRow(number, column, symbol, reason, [], [])
-        for number in range(len(store.grid.rows))
-        for column, symbol, reason in _target_problems(store, number)
+    lines = {  # two problems may be about the same cell
+        (line.rows[0], line.column, line.reason): line
+        for problem in store.problems.all()
+        if problem.kind not in NOTICES
+        for cause in problem.causes.values()
+        for line in _problem_rows(store, problem, cause)
+    }
+    found = [lines[place] for place in sorted(lines)]
+    available = width * 3 // 10 or _UNLIMITED
+    names = _align([_target_list(store, each.rows, available) for each in found], available)
+    subjects = _align([each.subject for each in found], available)
+    return [
+        each._replace(machines=machines, subject=subject)
+        for each, machines, subject in zip(found, names, subjects, strict=True)
     ]
-    failures = [(store.grid.rows[each.row].target, each.reason) for each in found]
-    causes = group_failures(failures, store.differences.own_names)
-    groups: dict[tuple[int, Part, int], ProblemRow] = {}
-    for each, cause in zip(found, causes, strict=True):
-        groups.setdefault((each.column, each.symbol, cause), each).rows.append(each.row)
-    problems, available = list(groups.values()), width * 3 // 10 or _UNLIMITED
-    names = _align(
-        [_target_list(store, problem.rows, available) for problem in problems], available
-    )
-    tasks = _align([_task_label(store, problem) for problem in problems], available)
-    for problem, name, task in zip(problems, names, tasks, strict=True):
-        problem.parts.extend(
-            [problem.symbol, (f" {name}  ", "bold"), (f"{task}  ", ""), (problem.reason, "error")]
-        )
-    return problems
+
+
+def _problem_rows(store: Store, problem: Problem, cause: Cause) -> Iterator[ProblemRow]:
+    """Yield a line for each column of the grid in which a cause shows."""
+    grid, by_column = store.grid, dict[int, list[int]]()
+    for row in sorted(map(grid.row_of, cause.texts)):
+        by_column.setdefault(_cell_of(store, row, problem), []).append(row)
+    for column, rows in by_column.items():
+        row = rows[0]
+        state = grid.state(row, column) if column >= 0 else State.FAILED
+        if column < 0 or state is State.UNREACHABLE:
+            subject, reason = plain(problem.subject), one_line(cause.texts[grid.rows[row].target])
+        else:
+            subject, reason = store.outline.title(row, column), state_reason(store, row, column)
+        yield ProblemRow(rows, column, glyph(state), subject, reason)
+
+
+def _cell_of(store: Store, row: int, problem: Problem) -> int:
+    """Return the column that shows a problem, or -1. Only a cell's own failure names its task."""
+    grid = store.grid
+    for column in grid.needing_attention(row):
+        is_own = grid.state(row, column) in (State.FAILED, State.NOT_AS_APPROVED)
+        task, _ = store.differences.user_task(grid.columns[column].key)
+        if problem.task == (task if is_own else ""):
+            return column
+    return -1
 
 
 def cancelled_line(store: Store) -> Parts:
@@ -114,34 +140,11 @@ def _align(names: list[str], available: int) -> list[str]:
     return [padded(name, min(longest, _MAX_PADDING)) for name in names]
 
 
-def _target_problems(store: Store, number: int) -> Iterator[tuple[int, Part, str]]:
-    """Yield the column, symbol and reason of each problem on a target."""
-    grid, row = store.grid, store.grid.rows[number]
-    columns = grid.needing_attention(number)
-    if not columns and row.status in ("unreachable", "refused"):
-        yield -1, ("!", "unreachable"), row.reason
-    elif row.health_problem and row.status != "unreachable":
-        yield -1, glyph(State.FAILED), row.health_problem
-    for column in columns:
-        yield column, glyph(grid.state(number, column)), state_reason(store, number, column)
-
-
 def _target_list(store: Store, rows: list[int], available: int) -> str:
     names = ", ".join(store.grid.rows[row].name for row in rows[:_MAX_NAMES])
     if len(rows) == 1 or (len(rows) <= _MAX_NAMES and cell_width(names) <= available):
         return names
     return f"{len(rows)} machines"
-
-
-def _task_label(store: Store, problem: ProblemRow) -> str:
-    if problem.column < 0:
-        row = store.grid.rows[problem.row]
-        if problem.reason == row.health_problem:
-            return "health"
-        return store.outcome_of(problem.row, is_over=True).word
-    if store.grid.state(problem.row, problem.column) is State.UNREACHABLE:
-        return "connect"
-    return store.outline.title(problem.row, problem.column)
 
 
 def _outcomes(store: Store, *, is_over: bool) -> Parts:

@@ -51,5 +51,5 @@ def test_an_unhealthy_target_is_a_problem_that_can_be_retried():
     for event in EVENTS:
         store.update(event)
     (problem,) = find_problems(store)
-    assert text_of(problem.parts) == "✗ lobby  health  unhealthy: Screen: blank"
+    assert text_of(problem.parts) == "✗ lobby  Unhealthy  Screen: blank"
     assert (matching_rows(store, "failed"), by_row(store)) == ([0], {0: []})

@@ -68,7 +68,7 @@ async def test_summary_retries_the_selected_problem(console: Opener) -> None:
         assert isinstance(summary, SummaryScreen)
         problem = summary.selected()
         assert problem is not None
-        row, column = problem.row, problem.column
+        row, column = problem.rows[0], problem.column
         assert (row, column) != ui.app.cursor
         await ui.sees(f"on {ui.app.store.grid.rows[row].name}")
 

@@ -200,7 +200,7 @@ async def test_unreachable_target_shows_its_reason_on_every_screen(console: Open
         await ui.press("n", "n")
         await ui.sees("Did not run, db-01 could not be reached: no route to host (2 tries)")
         await ui.press("6")
-        await ui.sees("connect          no route to host (2 tries)")
+        await ui.sees("Offline          no route to host (2 tries)")
 
 
 async def test_long_unreachable_reason_is_wrapped(console: Opener) -> None:

@@ -36,7 +36,7 @@ async def test_similar_failures_share_a_line(console: Opener) -> None:
         await ui.sees(
             "Problems (26)",
             "▸ ✗ 24 machines   01 fetch the film  refused",
-            "  ! pc-04, pc-31  connect            no route to pc-04",
+            "  ! pc-04, pc-31  Offline            no route to pc-04",
         )
 
 
@@ -50,7 +50,8 @@ async def test_a_warning_that_is_an_error_is_a_problem(console: Opener, target, 
     scene.close("pc", status)
     scene.finish("failed", 1, **{status: 1})
     async with console(scene.lines, live=False, size=(80, 24), keys=("6",)) as ui:
-        await ui.sees("A warning that is set to error fails this run: see below.", "disk full")
+        loose = "A warning that is set to error fails this run: see below."
+        await ui.sees(loose if status == "ok" else "✗ pc  The playbook failed", "disk full")
         assert "No problems" not in ui.text
         assert "Problems (0)" not in ui.text
 
@@ -90,7 +91,7 @@ async def test_summary_is_copied_in_full(console: Opener, monkeypatch: pytest.Mo
         lines = ui.app.clipboard.splitlines()
     assert lines[0] == "site.yml, apply"
     assert lines[2] == "machines 24 failed, 2 offline, 14 up to date  12 at a time"
-    assert lines[-1] == "! pc-04, pc-31  connect            no route to pc-04"
+    assert lines[-1] == "! pc-04, pc-31  Offline            no route to pc-04"
 
 
 async def test_keys_apply_to_the_selected_problem(console: Opener) -> None:

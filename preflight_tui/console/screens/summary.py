@@ -122,7 +122,7 @@ class SummaryScreen(ConsoleScreen):
     def subject(self) -> tuple[int, int]:
         """The row and column of the selected problem."""
         problem = self.selected()
-        return (problem.row, problem.column) if problem is not None else super().subject
+        return (problem.rows[0], problem.column) if problem is not None else super().subject
 
     @property
     def subject_rows(self) -> Sequence[int]:
@@ -152,4 +152,4 @@ class SummaryScreen(ConsoleScreen):
             ):
                 text, rows = problem.reason or "same failure", problem.rows
             self.console_app.show_targets(text, rows)
-            self.console_app.move_cursor(problem.row, problem.column, pin=False)
+            self.console_app.move_cursor(problem.rows[0], problem.column, pin=False)
