@@ -70,7 +70,7 @@ STOPS = (
     Stop("G", ("no projector answers",), 0, "run-failures.svg"),
     Stop("H 1", ("v shows the screens", "2 unhealthy"), 1.2),
     Stop("v", ("ocean-2 is black",), 1),
-    Stop("right", ("ocean-2 Player",)),
+    Stop("right", ("ocean-2 player has crashed",)),
     Stop("m", ("Read a log", "on ocean-2"), 1.2),
     Stop("l", ("ocean-2",)),
     Stop("enter", ("out of video memory",), 1.8),

@@ -79,7 +79,7 @@ _CAUSES = {
     Cause.MISSED: "missed the apply of {playbook} at {time}",
     Cause.NO_LOGIN: "{detail}",
     Cause.REFUSED: "{playbook} {detail}",
-    Cause.FAILED: "{task}: {detail}",
+    Cause.FAILED: '{detail}, in "{task}"',
     Cause.CANCELLED: "{task} was cancelled during its change",
     Cause.RUNNING: "{playbook} is running",
     Cause.APPLIED_ELSEWHERE: "{detail} has applied this commit; not checked from here",
@@ -208,7 +208,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     reasons = [
         *_contact_reasons(status, now),
         *(_failure_reasons(status, now) if _failed_before_health(status) else ()),
-        *(health.reason for health in status.verdicts if health.verdict == "unhealthy"),
+        *(_finding(health.reason) for health in status.verdicts if health.verdict == "unhealthy"),
         *(_failure_reasons(status, now) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
@@ -237,6 +237,17 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     if limit is not None and len(reasons) > limit:
         reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]
     return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
+
+
+def _finding(reason: str) -> str:
+    """Put the finding of a health check before its name. The engine records "name: finding"."""
+    name, _, finding = reason.removesuffix(LAUNCHER_EXIT).partition(": ")
+    return f'{finding}, in "{name}"' if finding else name
+
+
+def without_task(reason: str) -> str:
+    """Drop the name of the task or health check that follows a cause."""
+    return reason.rpartition(', in "')[0] or reason
 
 
 def _failed_before_health(status: TargetStatus) -> bool:

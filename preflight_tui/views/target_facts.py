@@ -113,7 +113,7 @@ def _uncertainty_line(uncertainty: Uncertainty, now: float) -> Parts:
     text = fleet.describe(uncertainty, now)
     if uncertainty.cause is Cause.MISSED:
         return _fact("missed", (text.removeprefix("missed "), ""))
-    return _fact("to check", (text, ""))
+    return _fact("refused" if uncertainty.cause is Cause.REFUSED else "to check", (text, ""))
 
 
 def _pending_lines(status: TargetStatus, now: float) -> Iterator[Parts]:

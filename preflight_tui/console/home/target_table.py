@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
@@ -25,9 +24,6 @@ _MIN_REASON_WIDTH = 6  # long names are shortened to leave this much
 _MAX_COLUMN_WIDTH = 24
 _AGE_WIDTH = 3
 _NARROW = 100
-_SAYS_LITTLE = re.compile(r"\S*|[^:]*\bcode -?\d+")
-_ASIDE = re.compile(r" \([^()]*\)$")
-_MAX_LABEL_WORDS = 2
 
 
 @dataclass(frozen=True)
@@ -89,23 +85,6 @@ def _columns(targets: Sequence[TargetStatus], width: int) -> list[_Column]:
         _Column("system", _muted(lambda status: status.system), 60),
         _Column("address", _muted(lambda status: status.host.address), 64),
     ]
-
-
-def _shortened(reason: str, width: int) -> str:
-    """Reduce "task: label: cause: advice" towards its cause, until it fits."""
-    parts = reason.removesuffix(fleet.LAUNCHER_EXIT).split(": ")
-    has_task = True
-    while len(parts) > 1 and cell_width(": ".join(parts)) > width:
-        is_label = has_task or len(parts[0].split()) <= _MAX_LABEL_WORDS
-        if not is_label:
-            parts.pop()
-        elif _SAYS_LITTLE.fullmatch(": ".join(parts[1:])):  # an exit code is no cause
-            break
-        else:
-            del parts[0]
-        has_task = False
-    text = ": ".join(parts)
-    return text if cell_width(text) <= width else _ASIDE.sub("", text)
 
 
 class TargetTable:
@@ -187,6 +166,8 @@ class TargetTable:
             reasons = [*dict.fromkeys([error, *reasons])]
         while len(reasons) > 1 and cell_width("; ".join(reasons)) > self._reason_width:
             reasons.pop()  # the preview has them all
-        if not condition.is_down and configuration_of(status) is not Configuration.FAILED:
-            return "; ".join(reasons), "muted"
-        return _shortened("; ".join(reasons), self._reason_width), ""
+        text = "; ".join(reasons)
+        if cell_width(text) > self._reason_width:
+            text = fleet.without_task(text)
+        is_grave = condition.is_down or configuration_of(status) is Configuration.FAILED
+        return text, "" if is_grave else "muted"

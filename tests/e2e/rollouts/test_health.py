@@ -88,7 +88,7 @@ def test_the_status_keeps_the_verdict_apart_from_drift(site):
     assert status["health"]["verdict"] == "unhealthy"
     text = site.run("status")
     assert "here    unhealthy  up to date  now" in text
-    assert "  Alive: the script" in text
+    assert '  the script ended with exit code 1, in "Alive"' in text
     site.playbook(WRITE, vars={"value": "good"})
     site.apply()
     assert status_of(site, 0)["health"] is None

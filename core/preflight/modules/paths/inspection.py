@@ -364,7 +364,7 @@ def expect_creatable(path: str, state: PathState) -> None:
     if state.dangling_link:
         raise dangling_link_error(state.dangling_link)
     if state.non_directory:
-        message = f"cannot create {path}: {state.non_directory} is not a directory"
+        message = f"{state.non_directory} is not a directory, so {path} cannot be created"
         raise ModuleError(message, obstacle=state.non_directory)
 
 

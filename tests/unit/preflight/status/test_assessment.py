@@ -226,7 +226,7 @@ async def test_an_ignored_failure_is_named_and_leaves_nothing_pending(site):
     site.playbook(fails | {"ignore_errors": True})
     await site.apply()
     assert await site.verdict() == IN_ORDER
-    assert reason_for(await site.status(), 0) == "ignored: Try: sh ended with exit code 1"
+    assert reason_for(await site.status(), 0) == 'ignored: sh ended with exit code 1, in "Try"'
     await site.check()
     assert await site.verdict() == IN_ORDER
     site.write("actions/extra/action.yml", json.dumps({"name": "extra", "tasks": [fails, FINE]}))
@@ -314,12 +314,12 @@ async def test_a_failure_is_named_and_outlasts_other_playbooks(site):
     await site.apply("other.yml")
     assert await site.verdict() == ("failed", [], {"failed": ["look"]})
     reason = reason_for(await site.status(), 0)
-    assert reason.startswith("Look: ")
+    assert reason.startswith('no desktop is installed (sh ended with exit code 1), in "Look"')
     assert "no desktop is installed" in reason
     site.other({"name": "Newer", **sh("false")})
     await site.apply("other.yml")
     reason = reason_for(await site.status(), 0, limit=1)
-    assert reason.startswith("Newer: sh ended with exit code 1 (other.yml, just now); 2 more")
+    assert reason.startswith('sh ended with exit code 1, in "Newer" (other.yml, just now); 2 more')
 
 
 @pytest.mark.parametrize(

@@ -69,12 +69,11 @@ def test_a_problem_is_stated_once_with_its_cause_first():
     )
     found = Assessment({"site.yml": TODAY}, uncertainties=[failure])
     status = replace(FINE, history=replace(FULL, health=DARK.health), assessment=found)
-    assert fleet.reason_for(status, NOW) == "Install the new player: disk full; dark"
+    assert fleet.reason_for(status, NOW) == 'disk full, in "Install the new player"; dark'
     details = "\n".join(map(text_of, [*cause_lines(status, NOW), *fact_lines(status, NOW)]))
     assert details.count("disk full") == 1
     assert details.index("disk full") < details.index("dark")
-    row = TargetTable([status], 64, NOW).row(status, NOW)
-    assert text_of(row).split() == ["✗", "a", "unhealthy", "2h", "failed", "disk", "full"]
+    assert row_of(status, 64)[1] == "✗ a unhealthy 2h failed disk full"
 
 
 def test_an_offline_target_is_not_said_to_be_seen_just_now():
@@ -158,12 +157,13 @@ def test_a_build_stays_while_its_target_is_offline_and_is_doubted_after_an_apply
 @pytest.mark.parametrize(
     ("reason", "shown"),
     [
-        ("Projector: plugin projector: no projector answers", "no projector answers"),
-        ("Player: it has crashed 3 times (exit code 139): see its log", "it has crashed 3 times"),
-        ("The browser is running well: exit code 1", "The browser is running well: …"),
+        ("Projector: no answer", 'no answer, in "Projector"'),
+        ("Player: it has crashed 3 times (exit code 139): see", "it has crashed 3 times (exit …"),
+        ("Log: cannot read x: it is locked", "cannot read x: it is locked"),
+        ("The browser is running well: exit code 1", "exit code 1"),
     ],
 )
-def test_a_row_shortens_a_reason_to_its_cause(reason, shown):
+def test_a_row_begins_with_the_cause_and_marks_the_cut(reason, shown):
     history = TargetHistory(health={"s.yml": Health("unhealthy", reason, TODAY, "1", "s.yml")})
     assert row_of(replace(FINE, history=history), 70)[1].endswith(f"up to date {shown}")
 
