@@ -190,11 +190,11 @@ class Engine:
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
         elif self._rollout_of_apply is None:
-            recorded = prepared.dropped_waves()
+            recorded = [] if request.dry_run else prepared.dropped_waves()
             self._warnings += recorded
             if prepared.has_fleet and not recorded:
                 self._open_halt = OpenHalt()
-                self.bus.add_sink(self._warn_of_noted_halt)
+                self.bus.add_sink(self._warn_of_open_halt)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():
@@ -291,12 +291,13 @@ class Engine:
         if keep := self._prepared.settings.keep_runs:
             prune(project, keep)
 
-    def _warn_of_noted_halt(self, event: Event) -> None:
-        """Warn as soon as the targets' notes tell of a halt that the record does not have."""
+    def _warn_of_open_halt(self, event: Event) -> None:
+        """An apply warns at the first sign. A check waits for all notes: any may close the halt."""
         if (halt := self._open_halt) is None:
             return
         halt.update(event)
-        if isinstance(event, TargetFinished) and halt.targets:
+        may_warn = not (self._request.dry_run and halt.unfinished)
+        if isinstance(event, TargetFinished) and may_warn and halt.targets:
             self._open_halt = None
             self.bus.emit(warning_event(without_waves(halt.targets)))
 

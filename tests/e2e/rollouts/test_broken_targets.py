@@ -391,6 +391,28 @@ def test_the_console_repeats_the_whole_apply_of_a_halted_retry(site):
     assert site.showing("fixed") == "ab"
 
 
+@pytest.mark.parametrize("flags", [(), ("--save", "r.json"), ("--processes", "2")])
+def test_every_checkouts_check_warns_of_an_open_halt_and_offers_waves(site, flags):
+    site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
+    site.apply("--waves", "1,rest", code=1)
+    for _ in ("with the record", "without"):
+        report = site.run("check", "site.yml", *flags)
+        assert report.count("the last rollout stopped at a") == 1
+        assert " --waves 1,rest\n" in report
+        site.forget()
+
+
+def test_a_check_does_not_warn_of_a_halt_that_a_colleague_has_closed(site):
+    site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
+    site.apply("--waves", "1,rest", code=1)
+    site.edit(
+        "preflight.yml", '{"inventory"', '{"warnings": {"rollout_stopped": "error"}, "inventory"'
+    )
+    assert "rollout stopped at a" in site.run("check", "site.yml", code=1)
+    site.apply_elsewhere("-e", "style=new", "--waves", "1,rest")
+    assert "stopped at" not in site.run("check", "site.yml", "-e", "style=new")
+
+
 def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     site.configure(style="bad")
     site.apply("--run-id", "bad", code=1)

@@ -217,6 +217,11 @@ def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed
     team.has_waves = False
     assert answers("check", "site.yml") == ({(broken, "")}, 1)
     assert answers("apply", "site.yml")[0] == {(broken, "")}
+    if not team.switched_off:
+        for offer in re.findall(
+            r"^Next: preflight (.*)", team.try_out("ci", "check", "site.yml")[0], re.M
+        ):
+            assert answers(*shlex.split(offer))[1] == 1, "the advice breaks no second machine"
     team.levels = {"rollout_stopped": "error"}
     assert team.try_out("ci", "apply", "site.yml")[1].count(team.wanted) == 1
 
@@ -224,7 +229,7 @@ def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed
     team.repaired.add((broken, team.wanted))
     team.edit("mends")
     team.apply("ci")
-    assert "A halt is open" not in team.command("laptop", "check", "site.yml")[1]
+    assert answers("check", "site.yml")[0] == set()
     assert "rollout" not in team.command("ci", "apply", "site.yml")[1].replace(str(team.folder), "")
 
 

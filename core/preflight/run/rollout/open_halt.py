@@ -63,16 +63,20 @@ class OpenHalt:
         self._recorded: list[str] = []
         self._notes: dict[str, NotedHalts] = {}
         self._offline: set[str] = set()
+        self.unfinished: set[str] = set()
         self._targets: list[str] | None = []  # None if it must be computed again
 
     def update(self, event: Event) -> None:
         if isinstance(event, RunStarted):
             self._selected, self._recorded, self._targets = event.targets, event.halted_at, None
-        elif isinstance(event, TargetFinished) and event.noted_halts is not None:
-            self._notes[event.target], self._targets = event.noted_halts, None
-        elif isinstance(event, TargetFinished) and event.status == "unreachable":
-            self._offline.add(event.target)
-            self._targets = None
+            self.unfinished = set(event.targets)
+        elif isinstance(event, TargetFinished):
+            self.unfinished.discard(event.target)
+            if event.noted_halts is not None:
+                self._notes[event.target], self._targets = event.noted_halts, None
+            elif event.status == "unreachable":
+                self._offline.add(event.target)
+                self._targets = None
 
     @property
     def targets(self) -> list[str]:

@@ -152,10 +152,11 @@ def _new_review(run: _Run, label: str = "") -> Step | None:
 
 
 def _apply_what_was_checked(run: _Run) -> Step | None:
+    known = [*rollout_flags(run.invocation.request)] if run.invocation else []
+    waves = ["--waves", "1,rest"] if run.results.problems.needs_waves and not known else []
     if run.invocation and run.review_file:
-        flags = [*flag("--reviewed", run.review_file), *rollout_flags(run.invocation.request)]
-        return Step("Next", typed(["apply", *flags]))
-    return run.again("apply", label="Next")
+        return Step("Next", typed(["apply", *flag("--reviewed", run.review_file), *known, *waves]))
+    return run.again("apply", *waves, label="Next")
 
 
 def _same_apply(run: _Run, label: str = "") -> Step | None:
