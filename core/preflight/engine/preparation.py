@@ -67,7 +67,7 @@ from preflight.run.rollout.outcome import targets_to_resume
 from preflight.run.rollout.planning import plan_waves, without_waves
 from preflight.run.rollout.waves import is_all_at_once
 from preflight.run.state.digests import Digests
-from preflight.run.state.files import StatePaths, state_paths
+from preflight.run.state.files import StatePaths
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.usage import world_readable_warnings
@@ -145,7 +145,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         request = self.request
         working_dir = request.folder or Path.cwd()
         file = working_dir / request.state_file if request.state_file is not None else None
-        return state_paths(self.project.folder, working_dir, file, single_target=self.single_target)
+        return StatePaths(self.project.folder, working_dir, file, single_target=self.single_target)
 
     def other_playbooks(self, digests: Digests) -> OtherPlaybooks:
         """Return the playbooks whose state may concern this one's tasks. They load on demand."""

@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from typing import TypeVar
 
@@ -141,20 +141,6 @@ class NoteKeeper:
         """Map the tasks that another checkout has applied since the retried run to its run."""
         others = self._runs_since_retried()
         return {task: run for task, run in self._found.changed_by.items() if run in others}
-
-    async def is_edited(
-        self, task: str, basis_of: Callable[[Mapping[str, list[str]]], Awaitable[Basis]]
-    ) -> bool:
-        """Return whether a task is known to differ from the one in the retried run."""
-        if (then := self._settings.retried_bases.get(task)) is None:
-            return False
-        now = await basis_of(then.files)
-        parts = [
-            (then.task, now.task),
-            (then.variables, now.variables),
-            (then.sources, now.sources),
-        ]
-        return any(old and old != new for old, new in parts)
 
     def about_handler(self, handler: str) -> NotedHandler:
         settings, found = self._settings, self._found

@@ -29,7 +29,7 @@ from preflight.project.templating.template import render
 from preflight.request import Request
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, read_key
-from preflight.run.state.files import state_paths
+from preflight.run.state.files import StatePaths
 from preflight.run.state.triggers import Handlers
 from preflight.status.targets import TargetStatus
 
@@ -127,7 +127,7 @@ class Playbooks:
 
     def __init__(self, project: Project, plugins: PluginSearch) -> None:
         folder = project.folder
-        self._paths = state_paths(folder, folder, None, single_target=False)
+        self._paths = StatePaths(folder, folder, None, single_target=False)
         digests = Digests(read_key(self._paths.folder))
         self.load = cache(partial(_load, project, plugins, digests))
         self._found = [playbook_name(folder, path) for path in find_playbooks(folder)]

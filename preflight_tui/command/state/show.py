@@ -7,7 +7,7 @@ from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project, select
-from preflight.run.state.files import read_target_name, state_paths
+from preflight.run.state.files import StatePaths, read_target_name
 from preflight.run.state.removed_tasks import qualified_name
 from preflight.status.state_diff import load_states
 from preflight_tui.command.shared.flags import (
@@ -32,7 +32,7 @@ def run(args: Namespace) -> int:
     selectors = [*args.targets, *args.target]
     owner = read_target_name(args.state_file) if args.state_file and not selectors else ""
     names = [owner] if owner else [host.name for host in select(project, selectors)]
-    paths = state_paths(project.folder, working_dir, args.state_file, single_target=len(names) == 1)
+    paths = StatePaths(project.folder, working_dir, args.state_file, single_target=len(names) == 1)
     states, problems = load_states(paths, names)
     if args.output == "json" and not problems:  # otherwise the JSON output lists the errors
         print_json(states)

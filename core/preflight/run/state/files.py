@@ -27,17 +27,21 @@ class _Header(msgspec.Struct):
     target: str = ""
 
 
-class StatePaths(msgspec.Struct, frozen=True, kw_only=True):
+class StatePaths(msgspec.Struct, frozen=True):
     """The locations of state files: below ``folder``, unless ``--state-file`` names a ``file``.
 
     With several targets, their files go in the folder ``targets`` next to ``file``, as in
     Preflight 1.0. That version kept its default state below ``working_dir``.
     """
 
-    folder: Path
+    project: Path
     working_dir: Path
     file: Path | None = None
     single_target: bool = True
+
+    @property
+    def folder(self) -> Path:
+        return self.project / ".preflight" / "state"
 
     def of(self, target: str, playbook: str) -> Path:
         """Return the state file of a playbook on a target."""
@@ -66,15 +70,6 @@ class StatePaths(msgspec.Struct, frozen=True, kw_only=True):
         folder = self.folder / _file_name(target)
         names = (name for name in _list_folder(folder) if name.endswith(".json"))
         return {unquote(name.removesuffix(".json")): folder / name for name in names}
-
-
-def state_paths(
-    project: Path, working_dir: Path, file: Path | None, *, single_target: bool
-) -> StatePaths:
-    folder = project / ".preflight" / "state"
-    return StatePaths(
-        folder=folder, working_dir=working_dir, file=file, single_target=single_target
-    )
 
 
 def read_state(path: Path, target: str, digests: Digests) -> PlaybookState:

@@ -25,7 +25,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
-from preflight.events import Change, Violation
+from preflight.events import Basis, Change, Violation
 from preflight.interfaces.effects import (
     EVERYTHING,
     Effects,
@@ -70,7 +70,8 @@ async def _outdated_result(plan: TargetPlan, context: TargetContext) -> str:
         if not cause and task.spec.key in expected:
             cause = await _loss(task.spec, expected[task.spec.key], plan, context)
         if cause:
-            return f"a retry leaves out {task.spec.key}, which is done, but {cause}: use apply"
+            name = task.spec.name or task.spec.key
+            return f'a retry leaves out "{name}", which is done, but {cause}: use apply'
     return ""
 
 
@@ -81,12 +82,18 @@ async def _newer_change(plan: TargetPlan, context: TargetContext) -> str:
         inputs = resolve_task(context, spec)
         if inputs.module.is_command or context.bases is None or context.dry_run:
             continue
-        basis_of = partial(context.bases.of, inputs, plan.host)
-        is_edited = await context.note.is_edited(spec.key, basis_of)
+        then = context.notes.retried_bases.get(spec.key) if context.notes else None
+        is_edited = then and _differs(then, await context.bases.of(inputs, plan.host, then.files))
         if not is_edited and await _replaces_a_file(spec, plan, context):
             problem = f"a retry would undo what run {runs[spec.key]} has set with {spec.key}"
             return f"{problem}: update this checkout, then use apply"
     return ""
+
+
+def _differs(then: Basis, now: Basis) -> bool:
+    """An empty part of ``then`` differed between the targets, and so proves no edit."""
+    parts = (then.task, now.task), (then.variables, now.variables), (then.sources, now.sources)
+    return any(old and old != new for old, new in parts)
 
 
 async def _replaces_a_file(spec: TaskSpec, plan: TargetPlan, context: TargetContext) -> bool:

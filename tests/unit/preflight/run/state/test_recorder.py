@@ -43,7 +43,7 @@ class Run:
     """One run on the target ``pc``. Other runs count as dead unless they are in ``alive``."""
 
     def __init__(self, folder, tasks=(CONF, RESTART, SETUP), *, name="run", alive=(), **options):
-        paths = files.state_paths(folder, folder, None, single_target=True)
+        paths = files.StatePaths(folder, folder, None, single_target=True)
         self.path = paths.of("pc", "site.yml")
         self.warnings = []
         self.recorder = StateRecorder(
@@ -291,7 +291,7 @@ async def test_trigger_under_a_name_that_is_gone_is_reported(
     tmp_path, inventory, targets, current, missing
 ):
     await Run(tmp_path).apply("conf")
-    paths = files.state_paths(tmp_path, tmp_path, None, single_target=True)
+    paths = files.StatePaths(tmp_path, tmp_path, None, single_target=True)
     warnings = abandoned_triggers(
         paths, DIGESTS, root=tmp_path, current=current, inventory=inventory, targets=targets
     )
@@ -405,7 +405,7 @@ async def test_trigger_goes_to_the_same_definition_or_else_a_new_handler(tmp_pat
 
 
 async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
-    paths = files.state_paths(tmp_path, tmp_path, None, single_target=False)
+    paths = files.StatePaths(tmp_path, tmp_path, None, single_target=False)
     for target, playbook, due in [
         ("a", "gone.yml", ["not selected"]),
         ("b", "a.yml", ["still there"]),

@@ -9,7 +9,7 @@ from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import Diagnostic
 from preflight.request import Request
-from preflight.run.state.files import state_paths
+from preflight.run.state.files import StatePaths
 from preflight.status.state_diff import diff_states, load_states
 
 PLAYBOOK = """
@@ -124,7 +124,7 @@ async def test_deleted_task_is_removed_from_the_state(project):
 
 @pytest.mark.parametrize("name", [".", "..", "../../x", "a/b"])
 def test_names_cannot_escape_the_state_folder(tmp_path, name):
-    path = state_paths(tmp_path, tmp_path, None, single_target=True).of(name, name)
+    path = StatePaths(tmp_path, tmp_path, None, single_target=True).of(name, name)
     assert path.parent.parent == tmp_path / ".preflight/state"
     assert ".." not in path.parts
 
