@@ -90,6 +90,14 @@ def test_a_log_counts_the_machines_once_in_its_last_line(site, command):
     assert not re.search(r"\d offline|Health checks pass", "\n".join(before))
 
 
+def test_a_refused_retry_names_the_edited_task_and_blames_no_other(site):
+    (site / "shop.full").touch()
+    preflight(site, "apply", "site.yml", "-t", "shop")
+    (site / "site.yml").write_text(SITE.replace("loop=1", "loop=0"))
+    report = preflight(site, "retry").out
+    assert '! The retry cannot run on shop\n    a retry leaves out "Settings"' in report
+
+
 def test_halted_rollout(site, snapshot):
     (site / "hall-1.full").touch()
     assert stable(on_terminal(site, "apply", "site.yml", "--waves", "1,1,rest").out) == snapshot

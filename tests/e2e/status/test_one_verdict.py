@@ -18,10 +18,12 @@ from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.views.fleet import totals
 from preflight_tui.views.parts import text_of
 from preflight_tui.views.recent_runs import recent_runs, run_result
+from preflight_tui.views.summary import find_problems
 from preflight_tui.views.verdict import verdict_of
 from screenshots.fleet_scenes import fleet
 from tests.support.command import preflight
 from tests.support.site import Site, sh
+from tests.unit.preflight_tui.views.test_store import store_from
 
 MACHINES = ["a", "b", "c", "away"]
 BAD_WORDS = {"failed", "unhealthy", "offline"}
@@ -46,7 +48,7 @@ def make_site(folder):
 
 
 def report_words(site, run_id):
-    """Return each machine's word in the report. Home's list of runs must count the same."""
+    """Return each machine's word in the report. Home's runs and the summary must agree."""
     results = Results()
     lines = (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines()
     for line in lines:
@@ -54,6 +56,9 @@ def report_words(site, run_id):
     outcomes, listed = results.outcomes(), text_of(run_result(decode(lines[-1])))
     bad = {f"{len(outcomes[word])} {word}" for word in BAD_WORDS & outcomes.keys()}
     assert {count for count in listed.split(", ") if not count.endswith(" ok")} == bad
+    store = store_from(lines)
+    troubled = {store.grid.rows[row].target for each in find_problems(store) for row in each.rows}
+    assert troubled == {name for word in BAD_WORDS for name in outcomes.get(word, ())}
     return {name: word for word, names in outcomes.items() for name in names}
 
 
