@@ -236,7 +236,9 @@ def test_exhibit_with_two_windows_saves_when_it_is_closed(machine):
 
 
 def test_minimised_helper_does_not_cover_an_exhibit_in_full_screen(windows):
-    windows.start(Script("", "start /b RUN helper --window\nRUN show --window --full-screen"))
+    # The exhibit opens last: the launcher spares only the window that is in front.
+    helper = "start /b RUN helper --window\n:wait\nif not exist events goto wait"
+    windows.start(Script("", f"{helper}\nRUN show --window --full-screen"))
     windows.wait_for_log("has a window", 2)
     windows.wait_for_lasting_window()
     windows.tell("helper.hide")
