@@ -226,6 +226,10 @@ def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
                 terminal.type(keys)
             assert terminal.end() == code, f"{command}\n{terminal.shown[-3000:]}"
             assert example.output in terminal.shown.replace("\r\n", "\n")
+        elif " made in " in example.output:  # only a terminal gets the report's totals
+            terminal = sandbox.start_interactive(f"TERM=xterm NO_COLOR=1 CI= {command}")
+            assert terminal.end() == 0, f"{command}\n{terminal.shown[-3000:]}"
+            assert re.search(pattern_of(example.output), terminal.shown.replace("\r\n", "\n"))
         else:
             result = sandbox.run(command)
             assert result.code == 0, f"{command}\n{result.out}{result.err}"

@@ -91,7 +91,7 @@ async def test_protection_follows_links_in_parents(
 
 async def test_a_parent_that_is_a_file_is_an_error(bench: Workbench) -> None:
     (bench.folder / "f").touch()
-    with pytest.raises(ModuleError, match="cannot create"):
+    with pytest.raises(ModuleError, match=r"f is not a directory, so .* cannot be created"):
         await bench.apply("directory", path=str(bench.folder / "f" / "d"))
 
 
