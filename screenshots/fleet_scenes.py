@@ -85,7 +85,11 @@ def _on_old_build(status: TargetStatus) -> TargetStatus:
 def _crashing(status: TargetStatus) -> TargetStatus:
     status = _on_old_build(status)
     app = App(name="player", state="unhealthy", build="1.4", crashes=3, log=LOG)
-    health = {"site.yml": Health("unhealthy", CRASH, ago(0.2), "7f3a", "site.yml")}
+    health = {
+        "site.yml": Health(
+            "unhealthy", CRASH, ago(0.2), "7f3a", "site.yml", failed_check=CRASH.partition(": ")[0]
+        )
+    }
     apps = AppList(asked_at=ago(0.2), apps=[app])
     return replace(status, history=replace(status.history, health=health), apps=apps)
 

@@ -104,7 +104,9 @@ def _target(group: str, number: int, address: str) -> TargetStatus:
     history.health["site.yml"] = Health("healthy", "", ago(4), "7f3a", "site.yml")
     if name == "signage-02":
         reason = "Screen: the screen stayed blank"
-        history.health["site.yml"] = Health("unhealthy", reason, ago(4), "7f3a", "site.yml")
+        history.health["site.yml"] = Health(
+            "unhealthy", reason, ago(4), "7f3a", "site.yml", failed_check="Screen"
+        )
     if name == "signage-04":
         history.results.insert(0, Result(ago(1), "91bd", "apply", "site.yml", "unfinished"))
     if name in ("lobby-03", "cinema-01"):

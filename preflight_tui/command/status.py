@@ -165,5 +165,5 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "playbooks": _playbooks(assessment),
         "reasons": [_reason(each) for each in (*assessment.uncertainties, *assessment.ignored)],
         "restart_due": restart if history.restart_cause else None,
-        "health": _without(status.health, "check_keys"),
+        "health": _without(status.health, "check_keys", "failed_check"),
     }

@@ -24,7 +24,7 @@ from preflight_tui.views.search import Term, parse_query
 from preflight_tui.views.wording import join_truncated, pluralize
 
 if TYPE_CHECKING:
-    from preflight.history.target_history import Result
+    from preflight.history.target_history import Health, Result
     from preflight.status.targets import TargetStatus
 
 CONDITION_LOOKS = {
@@ -208,7 +208,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     reasons = [
         *_contact_reasons(status, now),
         *(_failure_reasons(status, now) if _failed_before_health(status) else ()),
-        *(_finding(health.reason) for health in status.verdicts if health.verdict == "unhealthy"),
+        *(_finding(health) for health in status.verdicts if health.verdict == "unhealthy"),
         *(_failure_reasons(status, now) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
@@ -239,10 +239,12 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
 
 
-def _finding(reason: str) -> str:
-    """Put the finding of a health check before its name. The engine records "name: finding"."""
-    name, _, finding = reason.removesuffix(LAUNCHER_EXIT).partition(": ")
-    return f'{finding}, in "{name}"' if finding else name
+def _finding(health: Health) -> str:
+    """Put what a health check has found before its name."""
+    finding = health.reason.removesuffix(LAUNCHER_EXIT)
+    if not (name := health.failed_check):
+        return finding
+    return f'{finding.removeprefix(f"{name}: ")}, in "{name}"'
 
 
 def without_task(reason: str) -> str:

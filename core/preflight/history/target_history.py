@@ -89,7 +89,8 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
 class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The latest verdict of one playbook's health checks on a target.
 
-    ``check_keys`` lists the checks that the playbook had then, if that was recorded.
+    ``check_keys`` lists the checks that the playbook had then, and ``failed_check`` is the name
+    with which an unhealthy ``reason`` begins. Earlier releases did not store them.
     """
 
     verdict: Verdict
@@ -98,6 +99,7 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     run_id: str
     playbook: str
     check_keys: list[str] | None = None
+    failed_check: str = ""
 
 
 class _LegacyDrift(msgspec.Struct):
@@ -316,7 +318,8 @@ class _Summary:
         else:
             verdict = Health(event.verdict, event.reason, event.ts, run.run_id, run.playbook)
             keys = history.started_checks.get(run.playbook)
-            health[run.playbook] = replace(verdict, check_keys=keys)
+            failed = (c.name for c in event.checks if c.verdict == "unhealthy" and not c.ignored)
+            health[run.playbook] = replace(verdict, check_keys=keys, failed_check=next(failed, ""))
             if event.verdict == "healthy":
                 history.last_healthy[run.playbook] = health[run.playbook]
 

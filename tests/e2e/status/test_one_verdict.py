@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import socket
 
 import pytest
@@ -66,6 +67,19 @@ async def home_targets(site):
     overview = load_overview(site.folder)
     found = await assess(overview.project, overview.targets, PluginSearch())
     return [replace(each, assessment=found[each.host.name]) for each in overview.targets]
+
+
+def test_the_reason_begins_with_the_finding_whatever_the_check_is_called(tmp_path):
+    site = make_site(tmp_path)
+    site.playbook(
+        sh("true"),
+        health=[{"name": "Hall: player runs", **sh("echo frozen >&2; exit 1")}],
+        targets="a",
+    )
+    site.run("health", "site.yml", code=1)
+    assert re.search(r'  frozen [^:]*, in "Hall: player runs"', site.run("status", "a"))
+    (target,) = json.loads(preflight(tmp_path, "status", "a", "--output", "json").out)
+    assert [*target["health"]] == ["verdict", "reason", "at", "run_id", "playbook"]
 
 
 @pytest.mark.parametrize("seed", range(6))

@@ -2,6 +2,7 @@
 
 from datetime import UTC, datetime
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -164,8 +165,19 @@ def test_a_build_stays_while_its_target_is_offline_and_is_doubted_after_an_apply
     ],
 )
 def test_a_row_begins_with_the_cause_and_marks_the_cut(reason, shown):
-    history = TargetHistory(health={"s.yml": Health("unhealthy", reason, TODAY, "1", "s.yml")})
+    name = reason.partition(": ")[0]
+    health = Health("unhealthy", reason, TODAY, "1", "s.yml", failed_check=name)
+    history = TargetHistory(health={"s.yml": health})
     assert row_of(replace(FINE, history=history), 70)[1].endswith(f"up to date {shown}")
+
+
+def test_a_verdict_stored_by_an_earlier_release_keeps_its_reason():
+    health = msgspec.json.decode(
+        b'["unhealthy", "Hall: Screen: blank", "%s", "1", "s.yml", null]' % TODAY.encode(),
+        type=Health,
+    )
+    status = replace(FINE, history=TargetHistory(health={"s.yml": health}))
+    assert fleet.reason_for(status, NOW) == "Hall: Screen: blank"
 
 
 def status_after(project, *events, rollout=None):
