@@ -273,6 +273,25 @@ def test_backslashes_keep_their_meaning_outside_roles(site):
     assert site.read("out") == r"C:\temp"
 
 
+@pytest.mark.parametrize(
+    ("value", "is_doubled"),
+    [
+        (r"""{{ "C:\\temp\\new" }}""", True),
+        (r"""{{ "C:\temp" }} {{ "ab" | regex_replace("(a)", "\\1") }}""", True),
+        (r"""{{ "C:\temp" }}""", False),
+        (r"""{{ "\\nas\films" }}""", False),
+        (r"""\\{{ "server" }}""", False),
+        (r"""{% set path = "C:\\temp" %}{{ path }}""", False),
+    ],
+)
+def test_backslashes_doubled_for_0_7_0_are_named_and_still_apply(site, value, is_doubled):
+    role(site, writes(site, "{{ paths[0] }}"), vars=f"paths:\n  - '{value}'")
+    for output in (site.run("validate", "site.yml"), site.apply()):
+        assert ("vars/main.yml:2" in output and "[misread_value]" in output) == is_doubled
+    move_to_actions(site)
+    apply_strictly(site)
+
+
 def test_variable_file_with_a_mistake_stops_a_new_project(tmp_path):
     site = Site(tmp_path)
     (tmp_path / "preflight.yml").unlink()

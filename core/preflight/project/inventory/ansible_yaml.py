@@ -62,14 +62,8 @@ class AnsibleBuilder(VaultBuilder):
 
 def base_60_warnings(source: Source) -> Iterator[NamedWarning]:
     """Warn about unquoted times and hardware addresses: YAML 1.1 reads ``22:30`` as 1350."""
-    pending: list[tuple[yaml.Node | None, KeyPath]] = [(source.root, ())]
-    while pending:
-        node, path = pending.pop()
-        if isinstance(node, yaml.MappingNode):
-            pending += [(value, (*path, key.value)) for key, value in node.value]
-        elif isinstance(node, yaml.SequenceNode):
-            pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
-        elif node is not None and node.tag == PLAIN and _BASE_60.fullmatch(node.value):
+    for node, path in source.scalars():
+        if node.tag == PLAIN and _BASE_60.fullmatch(node.value):
             message = "digits with colons are read as one number, as in Ansible: put them in quotes"
             yield Warn.MISREAD_VALUE.about(source.problem(message, path))
 

@@ -9,7 +9,7 @@ import contextlib
 import errno
 import gc
 import re
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import TypeAlias, cast
@@ -109,6 +109,18 @@ class Source:
     @cached_property
     def lines(self) -> list[str]:
         return self._text.splitlines()
+
+    def scalars(self) -> Iterator[tuple[yaml.ScalarNode, KeyPath]]:
+        """Yield each single value as it was written, with its path."""
+        pending: list[tuple[yaml.Node | None, KeyPath]] = [(self.root, ())]
+        while pending:
+            node, path = pending.pop()
+            if isinstance(node, yaml.MappingNode):
+                pending += [(value, (*path, key.value)) for key, value in node.value]
+            elif isinstance(node, yaml.SequenceNode):
+                pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
+            elif isinstance(node, yaml.ScalarNode):
+                yield node, path
 
     def position(self, path: DocumentPath, *, key: bool = False) -> tuple[int, int]:
         """Return the 1-based line and column of ``path``, or of its nearest existing ancestor.

@@ -7,7 +7,7 @@ is left out with a warning, which a project from ``init`` makes an error.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import yaml
@@ -52,6 +52,18 @@ class _RoleBuilder(_ActionBuilder):
         return value
 
 
+def _doubled_backslash_warnings(source: Source) -> Iterator[NamedWarning]:
+    """Release 0.7.0 read the backslashes of a role's variables as escapes."""
+    for node, path in source.scalars():
+        if node.tag != "!unsafe" and "\\\\" in node.value.partition("{{")[2]:
+            from preflight.project.templating.like_ansible import has_doubled_backslashes  # slow
+
+            if has_doubled_backslashes(node.value):
+                cause = r"inside {{ }}, \\ stays two backslashes, as in Ansible"
+                problem = source.problem(f"{cause}: if you mean one, write it once", path)
+                yield Warn.MISREAD_VALUE.about(problem)
+
+
 class RoleFiles:
     """Reads the variables of actions, and collects the ``sources`` and the ``warnings``."""
 
@@ -83,6 +95,9 @@ class RoleFiles:
         if folder.name == "defaults":
             self.default_sources += files.sources
         self.warnings += files.warnings
+        if builder is _RoleBuilder:
+            for source in files.sources:
+                self.warnings += _doubled_backslash_warnings(source)
         for problem in files.problems:
             problem.message = f"the action gets no variables from this file: {problem.message}"
             self.warnings.append(Warn.VARS_FILE_IGNORED.about(problem))

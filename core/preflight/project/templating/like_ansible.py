@@ -6,7 +6,7 @@ follow Ansible's rule. Other templates cannot, because they must keep the bytes 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import partial, wraps
 from itertools import chain, islice
@@ -75,7 +75,18 @@ def with_literal_backslashes(text: str) -> str:
 
     Ansible takes those literally, but not the ones in a tag such as ``{% set %}``.
     """
-    pieces: list[str] = []
+    for start, string in reversed(list(_strings_with_backslashes(text))):
+        text = text[:start] + repr(string[1:-1]) + text[start + len(string) :]
+    return text
+
+
+def has_doubled_backslashes(text: str) -> bool:
+    """Return whether a string in ``{{ }}`` has each backslash twice, as if they were escapes."""
+    return any("\\" not in each.replace("\\\\", "") for _, each in _strings_with_backslashes(text))
+
+
+def _strings_with_backslashes(text: str) -> Iterator[tuple[int, str]]:
+    """Yield those of ``{{ }}`` with their quotes, and where each starts."""
     end, in_expression = 0, False
     with suppress(TemplateSyntaxError):  # reported where the variable is used
         for _, kind, token in Environment().lex(text):
@@ -84,10 +95,9 @@ def with_literal_backslashes(text: str) -> str:
                 continue
             if kind in ("variable_begin", "variable_end"):
                 in_expression = kind == "variable_begin"
-            is_literal = in_expression and kind == "string" and "\\" in token
-            pieces += [text[end:start], repr(token[1:-1]) if is_literal else token]
+            if in_expression and kind == "string" and "\\" in token:
+                yield start, token
             end = start + len(token)
-    return "".join(pieces) + text[end:]
 
 
 def _final_newlines(text: str) -> int:
