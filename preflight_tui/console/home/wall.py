@@ -167,17 +167,11 @@ class WallScreen(Dialog[None]):
                 await (self.action_enlarge() if was_selected else self._show())
                 return
 
-    async def action_left(self) -> None:
-        await self._move(-1, 0)
+    async def action_horizontal(self, direction: int) -> None:
+        await self._move(direction, 0)
 
-    async def action_right(self) -> None:
-        await self._move(1, 0)
-
-    async def action_up(self) -> None:
-        await self._move(0, -1)
-
-    async def action_down(self) -> None:
-        await self._move(0, 1)
+    async def action_vertical(self, direction: int) -> None:
+        await self._move(0, direction)
 
     async def action_page(self, direction: int) -> None:
         await self._move(0, direction * self._page_shape()[1])

@@ -41,10 +41,10 @@ class Key(NamedTuple):
 
 
 TABLE: tuple[Key, ...] = (
-    Key("nav.up", "up,k", "up", "move up", "matrix list log wall", "move", 1),
-    Key("nav.down", "down,j", "down", "move down", "matrix list log wall"),
-    Key("nav.left", "left,h", "left", "move left", "matrix log wall"),
-    Key("nav.right", "right,l", "right", "move right", "matrix log wall"),
+    Key("nav.up", "up,k", "vertical(-1)", "move up", "matrix list log wall", "move", 1),
+    Key("nav.down", "down,j", "vertical(1)", "move down", "matrix list log wall"),
+    Key("nav.left", "left,h", "horizontal(-1)", "move left", "matrix log wall"),
+    Key("nav.right", "right,l", "horizontal(1)", "move right", "matrix log wall"),
     Key("nav.page_up", "pageup,ctrl+u", "page(-1)", "page up", "matrix list log wall"),
     Key("nav.page_down", "pagedown,ctrl+d", "page(1)", "page down", "matrix list log wall"),
     Key("nav.top", "g,home", "edge(-1)", "go to the top", "matrix list log"),

@@ -175,13 +175,9 @@ class ListPane(Pane, can_focus=True):
         self._arrange()
         self.refresh()
 
-    def action_up(self) -> None:
-        """Go up a line."""
-        self._move(-1)
-
-    def action_down(self) -> None:
-        """Go down a line."""
-        self._move(1)
+    def action_vertical(self, direction: int) -> None:
+        """Go a line up or down."""
+        self._move(direction)
 
     def action_page(self, direction: int) -> None:
         """Go a page up or down."""

@@ -231,21 +231,13 @@ class Matrix(Pane, can_focus=True):
         """Whether rows show their duration, which they do when sorted by it."""
         return self.sorting == "slowest first"
 
-    def action_up(self) -> None:
-        """Go to the target above."""
-        self._move(-1, 0)
+    def action_vertical(self, direction: int) -> None:
+        """Go to the target above or below."""
+        self._move(direction, 0)
 
-    def action_down(self) -> None:
-        """Go to the target below."""
-        self._move(1, 0)
-
-    def action_left(self) -> None:
-        """Go to the previous task."""
-        self._move(0, -1)
-
-    def action_right(self) -> None:
-        """Go to the next task."""
-        self._move(0, 1)
+    def action_horizontal(self, direction: int) -> None:
+        """Go to the previous or the next task."""
+        self._move(0, direction)
 
     def action_page(self, direction: int) -> None:
         """Go a page up or down."""

@@ -154,19 +154,15 @@ class OutputPane(Pane, can_focus=True):
         parts.append("FOLLOW" if follow else f"paused, {self.key('log.follow')} follows")
         self.frame(self.subject, " · ".join(parts))
 
-    def action_up(self) -> None:
-        """Go up a line."""
-        self._scroll(-1)
+    def action_vertical(self, direction: int) -> None:
+        """Go a line up or down."""
+        self._scroll(direction)
 
-    def action_down(self) -> None:
-        """Go down a line."""
-        self._scroll(1)
-
-    def action_left(self) -> None:
-        self._scroll_sideways(-16)
-
-    def action_right(self) -> None:
-        self._scroll_sideways(16)
+    def action_horizontal(self, direction: int) -> None:
+        """Scroll sideways, unless the lines are wrapped."""
+        if not self.wrap:
+            self._x_offset = max(0, self._x_offset + direction * 16)
+            self.refresh()
 
     def action_page(self, direction: int) -> None:
         """Go a page up or down."""
@@ -314,11 +310,6 @@ class OutputPane(Pane, can_focus=True):
             event.stop()
         self.viewport.scroll(by, self._length)
         self.update_lines(force=True)
-
-    def _scroll_sideways(self, by: int) -> None:
-        if not self.wrap:
-            self._x_offset = max(0, self._x_offset + by)
-            self.refresh()
 
     def _line(self, line: int) -> list[Strip]:
         width = self.size.width
