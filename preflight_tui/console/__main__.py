@@ -22,6 +22,7 @@ from preflight.system.duplex import inherited
 from preflight.system.paths import user_folder
 from preflight.system.signals import HANG_UP, block_sigint
 from preflight.system.terminal import encoding, flush_input, wait_for_hangup
+from preflight_tui.console import gc_scheduler
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.base_app import BaseApp
 from preflight_tui.console.feed.bridge import Bridge
@@ -44,7 +45,7 @@ def run_app(app: BaseApp, args: argparse.Namespace) -> int | None:
     block_sigint(False)  # blocked by the launcher until now
     launcher = args.launcher or os.getppid()
     threading.Thread(target=_exit_on_hangup, args=(app, launcher), daemon=True).start()
-    app.gc_scheduler.install()
+    gc_scheduler.install()
     flush_input()  # discard type-ahead: a blind "cc" would cancel a task
     try:
         code = app.run(mouse=not args.no_mouse)

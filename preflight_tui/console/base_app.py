@@ -13,8 +13,7 @@ from textual.filter import LineFilter
 from textual.notifications import SeverityLevel
 
 from preflight.system.terminal import suspend_job
-from preflight_tui.console import terminal
-from preflight_tui.console.gc_scheduler import GcScheduler
+from preflight_tui.console import gc_scheduler, terminal
 from preflight_tui.console.interface import Options
 from preflight_tui.console.key_queue import KeyQueue
 from preflight_tui.console.keys.table import keymap
@@ -57,7 +56,6 @@ class BaseApp(AppAdapter):
         self._warned_until = 0.0
         self._has_toast = False
         self._input_at = -1.0
-        self.gc_scheduler = GcScheduler()
         self.key_queue = KeyQueue(self)
         self._filter_cache: tuple[Sequence[LineFilter], list[LineFilter]] = ((), [])
         for theme in THEMES:
@@ -80,7 +78,7 @@ class BaseApp(AppAdapter):
 
     def collect_garbage(self) -> None:
         """Run a full collection if one is due and the operator is not typing."""
-        self.gc_scheduler.collect_if_due(self.monotonic() - self._input_at)
+        gc_scheduler.collect_if_due(self.idle_s())
 
     def idle_s(self) -> float:
         """Return the seconds since the last key or click."""

@@ -7,7 +7,6 @@ reference cycles.
 from __future__ import annotations
 
 import gc
-from collections.abc import Callable
 
 _QUIET_S = 0.5  # since the last key
 _DUE = 3  # younger-generation collections since the last full one
@@ -16,27 +15,16 @@ _OVERDUE = 60  # at this count, collect even while the operator types
 _NEVER = 1_000_000
 
 
-class GcScheduler:
-    """Runs full garbage collections in place of the interpreter."""
+def install() -> None:
+    """Freeze the existing objects and disable automatic full collections."""
+    gc.collect()
+    gc.freeze()
+    young, middle, _ = gc.get_threshold()
+    gc.set_threshold(young, middle, _NEVER)
 
-    def __init__(
-        self,
-        *,
-        collect: Callable[[], object] = gc.collect,
-        young_count: Callable[[], int] = lambda: gc.get_count()[2],
-    ) -> None:
-        self._collect = collect
-        self._young_count = young_count
 
-    def install(self) -> None:
-        """Freeze the existing objects and disable automatic full collections."""
+def collect_if_due(since_key_s: float) -> None:
+    """Collect if it is due and input is idle, or if it is overdue."""
+    young_count = gc.get_count()[2]
+    if young_count >= _OVERDUE or (young_count >= _DUE and since_key_s >= _QUIET_S):
         gc.collect()
-        gc.freeze()
-        young, middle, _ = gc.get_threshold()
-        gc.set_threshold(young, middle, _NEVER)
-
-    def collect_if_due(self, since_key_s: float) -> None:
-        """Collect if it is due and input is idle, or if it is overdue."""
-        young_count = self._young_count()
-        if young_count >= _OVERDUE or (young_count >= _DUE and since_key_s >= _QUIET_S):
-            self._collect()

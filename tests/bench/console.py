@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable
 
 from preflight.events import Change, TaskStarted, encode
+from preflight_tui.console import gc_scheduler
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import MemoryFeed
@@ -41,7 +42,7 @@ def console(lines: list[bytes], options: Options | None = None) -> ConsoleApp:
         feed.record.add(line)
     store.feed_all(lines)
     app = ConsoleApp(RunSource(Bridge(store, feed, feed.record)), options)
-    app.gc_scheduler.install()
+    gc_scheduler.install()
     return app
 
 

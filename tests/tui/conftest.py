@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from textual.app import App
 
-from preflight_tui.console.gc_scheduler import GcScheduler
+from preflight_tui.console import gc_scheduler
 from preflight_tui.console.textual_adapter import AppAdapter
 from tests.support.ssh_fixtures import servers
 from tests.tui.harness import Opener, open_console
@@ -39,7 +39,7 @@ def _deterministic_timing(monkeypatch: pytest.MonkeyPatch) -> None:
 
     monkeypatch.setattr(AppAdapter, "notify", notify)
     monkeypatch.setattr("preflight_tui.console.key_queue._HANDLE_TIMEOUT_S", 3600)
-    monkeypatch.setattr(GcScheduler, "collect_if_due", lambda _self, _since_key_s: None)
+    monkeypatch.setattr(gc_scheduler, "collect_if_due", lambda _since_key_s: None)
 
 
 @pytest.fixture(autouse=True)
