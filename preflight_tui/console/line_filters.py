@@ -16,34 +16,24 @@ _MAX_CACHED_STYLES = 1000  # task output can contain any number of styles
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]")
 
 
-class SanitizeFilter(LineFilter):
-    """Removes control characters, as the last defence before the terminal."""
-
-    def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """Remove control characters from the segments of a line."""
-        if not _CONTROL.search("".join([segment.text for segment in segments])):
-            return segments
-        return [
-            Segment(_CONTROL.sub("", segment.text), segment.style, segment.control)
-            for segment in segments
-        ]
+def _sanitized(segments: list[Segment]) -> list[Segment]:
+    """Remove control characters from a line, as the last defence before the terminal."""
+    if not _CONTROL.search("".join([segment.text for segment in segments])):
+        return segments
+    return [
+        Segment(_CONTROL.sub("", segment.text), segment.style, segment.control)
+        for segment in segments
+    ]
 
 
-class AsciiFilter(LineFilter):
-    """Converts all output to ASCII, including what Textual's own widgets draw."""
-
-    def __init__(self, to_ascii: Callable[[str], str]) -> None:
-        super().__init__()
-        self._to_ascii = to_ascii
-
-    def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """Convert each segment to ASCII, preserving its width."""
-        if all(segment.text.isascii() for segment in segments):
-            return segments
-        return [
-            Segment(set_cell_size(self._to_ascii(text), cell_len(text)), style, control)
-            for text, style, control in segments
-        ]
+def _in_ascii(segments: list[Segment], to_ascii: Callable[[str], str]) -> list[Segment]:
+    """Convert each segment to ASCII, even those of Textual's own widgets, preserving its width."""
+    if all(segment.text.isascii() for segment in segments):
+        return segments
+    return [
+        Segment(set_cell_size(to_ascii(text), cell_len(text)), style, control)
+        for text, style, control in segments
+    ]
 
 
 class CombinedFilter(LineFilter):
@@ -57,11 +47,10 @@ class CombinedFilter(LineFilter):
     ) -> None:
         super().__init__()
         no_color = [NoColor()] if "NO_COLOR" in os.environ else []
-        ascii_only = [AsciiFilter(to_ascii)] if to_ascii is not None else []
         # Under NO_COLOR, Textual's Monochrome filter would still emit shades of grey.
         inherited = [line_filter for line_filter in filters if type(line_filter) is not Monochrome]
         self._style_filters: list[LineFilter] = [*inherited, *no_color]
-        self._text_filters: list[LineFilter] = [*ascii_only, SanitizeFilter()]
+        self._to_ascii = to_ascii
         self._unchanged: dict[Color, set[Style | None]] = {}
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
@@ -74,6 +63,6 @@ class CombinedFilter(LineFilter):
             if len(unchanged) < _MAX_CACHED_STYLES:
                 pairs = zip(before, segments, strict=True)  # style filters map one to one
                 unchanged.update(old.style for old, new in pairs if old.style == new.style)
-        for line_filter in self._text_filters:
-            segments = line_filter.apply(segments, background)
-        return segments
+        if self._to_ascii is not None:
+            segments = _in_ascii(segments, self._to_ascii)
+        return _sanitized(segments)
