@@ -9,6 +9,7 @@ from preflight.errors import ConfigError
 from preflight.request import load_request, reviewed_request, write_reviewed
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.actions.variables import describe_overrides, variable_notes
+from preflight_tui.console.feed.source import request_error
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
@@ -32,7 +33,7 @@ def ask(app: Console) -> None:
     elif not count:
         message = "Nothing is selected: space selects a change, a selects all."
     else:
-        message = _request_error(app)
+        message = request_error(app.options.run_folder)
     if message:
         app.notify(message)
         return
@@ -101,7 +102,7 @@ def is_reviewed(app: Console) -> bool:
 
 def ask_again(app: Console) -> None:
     """Ask whether to run a new check and review it."""
-    message = _request_error(app)
+    message = request_error(app.options.run_folder)
     if not app.over:
         message = "The run is still active. Review after it finishes."
     if message:
@@ -110,14 +111,6 @@ def ask_again(app: Console) -> None:
     lines: list[Parts] = [[("Run a new check and review its changes.", "")]]
     answer = Answer("apply.review_again", "Check again", lambda: _apply(app, "--review"))
     ChoiceDialog("Review", lines, answer).open(app)
-
-
-def _request_error(app: Console) -> str:
-    try:
-        load_request(app.options.run_folder)
-    except ConfigError as exc:
-        return str(exc)
-    return ""
 
 
 def _apply(app: Console, *flags: str) -> None:

@@ -46,16 +46,16 @@ def open_folder(folder: Path, speed: float = 0.0, *, preload: bool = False) -> R
         store.feed_all(past.take_start(_PRELOAD_BYTES))
     return RunSource(
         Bridge(store, link if link.live else past, FileRecord(path)),
-        lambda: retry_error(folder),
+        lambda: plain(request_error(folder)),
         lambda: typical_duration_s(folder) if link.live else 0.0,
         cache(lambda: partly_retried_run(folder)),
     )
 
 
-def retry_error(folder: Path) -> str:
-    """Return the reason why a run cannot be retried, or "" if it can."""
+def request_error(folder: Path) -> str:
+    """Return the reason why the request of a run cannot be loaded, or "" if it can."""
     try:
         load_request(folder)
     except ConfigError as exc:
-        return plain(str(exc))
+        return str(exc)
     return ""
