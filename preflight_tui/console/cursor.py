@@ -104,11 +104,6 @@ class Cursor:
         self._task = columns[column].key if 0 <= column < len(columns) else ""
 
     @property
-    def cell(self) -> tuple[int, int]:
-        """The selected row and column."""
-        return self.row, self.column
-
-    @property
     def selected(self) -> str:
         """The target that the operator selected, or "" while following the run."""
         rows = self._store.grid.rows

@@ -164,10 +164,6 @@ class Console(App[int]):
         """Open the run screen, filtered by ``query`` or to exactly ``rows``."""
 
     @abstractmethod
-    def action_task_wire(self) -> None:
-        """Open the wire screen, filtered to the task under the cursor."""
-
-    @abstractmethod
     def apply_approved(self) -> None:
         """Ask whether to apply the changes selected in the review."""
 

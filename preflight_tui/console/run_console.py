@@ -125,7 +125,7 @@ class RunConsole(BaseApp, Console):
     @property
     def cursor(self) -> tuple[int, int]:
         """The row and column under the cursor. Column -1 is the target itself."""
-        return self.selection.cell
+        return self.selection.row, self.selection.column
 
     @property
     def subject(self) -> tuple[int, int]:

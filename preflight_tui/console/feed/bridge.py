@@ -35,10 +35,11 @@ class Bridge:
         self.store = store
         self.feed = feed
         self.record = record
+        self.behind_bytes = 0
+        """The number of bytes received but not yet in the store."""
         self._exhausted = False
         self._monotonic = monotonic
         self._buffer: deque[bytes] = deque()
-        self._buffered_bytes = 0
         self._has_space = asyncio.Event()
         self._arrived = asyncio.Event()
         self._readers: dict[Key, LogReader] = {}
@@ -53,11 +54,6 @@ class Bridge:
     def live(self) -> bool:
         """Whether a running engine can still send events."""
         return self.feed.live and not self.ended
-
-    @property
-    def behind_bytes(self) -> int:
-        """The number of bytes received but not yet in the store."""
-        return self._buffered_bytes
 
     def reader(self, key: Key) -> LogReader:
         """Return the output reader for a (target, task) pair."""
@@ -89,9 +85,9 @@ class Bridge:
         """Buffer lines until the feed ends, pausing while the buffer is full."""
         async for batch in self.feed.batches():
             self._buffer.extend(batch)
-            self._buffered_bytes += sum(map(len, batch))
+            self.behind_bytes += sum(map(len, batch))
             self._arrived.set()
-            while self._buffered_bytes > FULL_BYTES:
+            while self.behind_bytes > FULL_BYTES:
                 self._has_space.clear()
                 await self._has_space.wait()
         self._exhausted = True
@@ -114,8 +110,8 @@ class Bridge:
         while self._buffer and self._monotonic() < deadline:
             lines = [self._buffer.popleft() for _ in range(min(16, len(self._buffer)))]
             self.store.feed_all(lines)
-            self._buffered_bytes -= sum(map(len, lines))
-        if self._buffered_bytes <= FULL_BYTES // 2:
+            self.behind_bytes -= sum(map(len, lines))
+        if self.behind_bytes <= FULL_BYTES // 2:
             self._has_space.set()
         if self.ended:
             self.store.end()

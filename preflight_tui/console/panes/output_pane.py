@@ -62,9 +62,11 @@ class OutputPane(Pane, can_focus=True):
         self.start_at = 0.0
         self.reader: LogReader | None = None
         """The unfiltered source of lines."""
+        self.hit = -1
+        """The line of the current match, or -1."""
         self._zone = zone
         self._x_offset = 0
-        self._hit = self._mark = -1
+        self._mark = -1
         self._mark_jump_pending = False
         self._strips: OrderedDict[tuple[int, int], list[Strip]] = OrderedDict()
         self._painted: dict[int, Strip] = {}
@@ -88,7 +90,7 @@ class OutputPane(Pane, can_focus=True):
             return
         text = self.filter.text if self.filter is not None else ""
         self.reader, self.find, self.filter = reader, None, None
-        self._hit = self._mark = -1
+        self.hit = self._mark = -1
         self.set_filter(text)
 
     def set_filter(self, text: str) -> None:
@@ -106,7 +108,7 @@ class OutputPane(Pane, can_focus=True):
 
     def search(self, needle: str, *, wider: WiderSearch | None = None) -> None:
         """Find ``needle``; an empty one ends the search."""
-        self._hit, self.wider = -1, wider
+        self.hit, self.wider = -1, wider
         self.find = Search(self.lines, needle) if needle and self.lines is not None else None
         self.redraw()
 
@@ -125,7 +127,7 @@ class OutputPane(Pane, can_focus=True):
         if self.find is not None and not self.find.done:
             self.find.step(more)
             self._update_border()
-            if self._hit < 0 and self.find.count:
+            if self.hit < 0 and self.find.count:
                 self._step(-1)
 
     def redraw(self) -> None:
@@ -147,7 +149,7 @@ class OutputPane(Pane, can_focus=True):
         """Update the title and the counts in the border."""
         parts = _count_labels(self.reader, self.filter)
         if self.find is not None:
-            parts.insert(0, self.wider.label if self.wider else match_label(self.find, self._hit))
+            parts.insert(0, self.wider.label if self.wider else match_label(self.find, self.hit))
         follow = self.viewport.follow
         if (below := self._length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
@@ -183,19 +185,14 @@ class OutputPane(Pane, can_focus=True):
     def _step(self, direction: int) -> None:
         if self.find is None:
             return
-        start = self._hit if self._hit >= 0 else self.viewport.last + 1
-        hit = self.find.next_match(start, newer=direction > 0 and self._hit >= 0)
+        start = self.hit if self.hit >= 0 else self.viewport.last + 1
+        hit = self.find.next_match(start, newer=direction > 0 and self.hit >= 0)
         if hit is not None:
             self.show_hit(hit)
 
-    @property
-    def hit(self) -> int:
-        """The line of the current match, or -1."""
-        return self._hit
-
     def show_hit(self, line: int) -> None:
         """Make a line the current match."""
-        self._hit = line
+        self.hit = line
         self.go_to(line)
 
     def toggle_mark(self) -> None:
@@ -205,7 +202,7 @@ class OutputPane(Pane, can_focus=True):
         window = self.viewport
         line = window.last if window.follow else window.first
         if self._is_hit_visible:
-            line = self._hit
+            line = self.hit
         self._mark = self.lines.origin(line)
         self.reader.mark(self._mark)
         self.redraw()
@@ -231,7 +228,7 @@ class OutputPane(Pane, can_focus=True):
     def rewrap(self) -> None:
         """Wrap the lines again, keeping the current match visible."""
         if self._is_hit_visible and not self.viewport.follow:
-            self.go_to(self._hit)
+            self.go_to(self.hit)
         else:
             self.viewport.rewrap()
             self.redraw()
@@ -303,7 +300,7 @@ class OutputPane(Pane, can_focus=True):
 
     @property
     def _is_hit_visible(self) -> bool:
-        return self.viewport.first <= self._hit <= self.viewport.last
+        return self.viewport.first <= self.hit <= self.viewport.last
 
     def _scroll(self, by: int, event: events.Event | None = None) -> None:
         if event is not None:
@@ -323,7 +320,7 @@ class OutputPane(Pane, can_focus=True):
         row = lines.row(line)
         first = line == 0 or lines.row(line - 1).ts != row.ts
         spans = self.find.span(plain_output(row.text)) if self.find is not None else []
-        hit = Hit(spans, HIT_NOW if line == self._hit else "hit")
+        hit = Hit(spans, HIT_NOW if line == self.hit else "hit")
         time = self.time if width >= _MIN_WIDTH_FOR_TIME else "off"
         stamp = stamp_text(row.ts if first else "", time, self._zone, self.start_at)
         available = width if self.wrap else MAX_CELLS + 64
