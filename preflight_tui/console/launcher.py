@@ -59,8 +59,7 @@ def attach(run_folder: Path, ui_args: Sequence[str] = ()) -> int:
 
 def replay(run_folder: Path, speed: float, ui_args: Sequence[str] = ()) -> int:
     """Replay a past run at ``speed`` times its original pace and return its exit code."""
-    with _ignore_sigint():
-        return _run_console(run_folder, [*ui_args, "--speed", str(speed)], {})
+    return attach(run_folder, [*ui_args, "--speed", str(speed)])
 
 
 def scene(name: str, ui_args: Sequence[str] = ()) -> int:

@@ -24,6 +24,7 @@ from preflight_tui.console.keys.table import (
     TABLE,
     Key,
     bound,
+    keys_of,
     names,
 )
 
@@ -132,13 +133,12 @@ def _contexts(key: Key) -> set[str]:
 def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
     """Remove overridden keys from their default actions and warn about each."""
     resolved, problems = dict(overrides), list[str]()
-    defaults = {key.id: key.keys for key in TABLE}
     for key, name, old, elsewhere in _conflicts(overrides):
         shown = names(key)[0]
         if elsewhere:
             problems.append(f"keys.toml: {shown} runs {name} in its pane, and {old} elsewhere")
             continue
         problems.append(f"keys.toml: {shown} now runs {name} instead of {old}")
-        remaining = resolved.get(old, defaults[old]).split(",")
+        remaining = keys_of(old, resolved)
         resolved[old] = ",".join(other for other in remaining if other != key)
     return UserKeys(resolved, problems)

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Sequence
 
 from textual.widget import Widget
 
-from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
@@ -112,10 +111,10 @@ class SummaryScreen(ConsoleScreen):
         if not (remaining := unfinished.by_row(self.store)):
             if not (rest := app.partly_retried_run()):
                 return [("No problems.", "ok")]
-            text = unfinished.remaining_hint(rest, key_name("screen.runs", app.key_overrides))
+            text = unfinished.remaining_hint(rest, self.key("screen.runs"))
             return [(f"No problems here; {text}.", "warning")]
         text = unfinished.format_count(sum(map(len, remaining.values())), len(remaining))
-        key = key_name("run.retry_all", app.key_overrides)
+        key = self.key("run.retry_all")
         return [(f"No failures. Unfinished: {text}; press {key} to retry.", "warning")]
 
     @property
