@@ -82,7 +82,9 @@ class NewMachine(msgspec.Struct, frozen=True, kw_only=True):
 
 def preview(folder: Path, machine: NewMachine) -> Host:
     """Return the host as the inventory would have it. Raises :class:`ConfigError`."""
-    return _edited(folder, machine)[1]
+    _, project = _edited(folder, machine)
+    name = machine.entry()["name"]
+    return next(host for host in project.hosts if host.name == name)
 
 
 def with_credentials(folder: Path, machine: NewMachine, ask: Ask) -> Host:
@@ -93,7 +95,7 @@ def with_credentials(folder: Path, machine: NewMachine, ask: Ask) -> Host:
     project = find_project(folder)
     vault = Vault(project.secrets, folder, ask=ask, identity=_given_identity())
     host = resolve_credentials(host, vault.find)
-    variables = merge_vars(_edited_project(folder, machine)[1], host, {}, ())
+    variables = merge_vars(_edited(folder, machine)[1], host, {}, ())
     return SudoPasswords(vault.find, lambda _warning: None).add_to_host(host, variables)
 
 
@@ -172,14 +174,8 @@ def _field(mapping: object, key: str) -> object:
     return cast("dict[str, object]", mapping).get(key) if isinstance(mapping, dict) else None
 
 
-def _edited(folder: Path, machine: NewMachine) -> tuple[bytes, Host]:
-    """Return the new content of ``preflight.yml``, which is known to load, and the new host."""
-    content, project = _edited_project(folder, machine)
-    name = machine.entry()["name"]
-    return content, next(host for host in project.hosts if host.name == name)
-
-
-def _edited_project(folder: Path, machine: NewMachine) -> tuple[bytes, Project]:
+def _edited(folder: Path, machine: NewMachine) -> tuple[bytes, Project]:
+    """Return the new content of ``preflight.yml``, which is known to load, and its project."""
     entry, project, path = machine.entry(), find_project(folder), folder / CONFIG_NAME
     if any(host.name == entry["name"] for host in project.hosts):
         raise ConfigError(f"the inventory already has a host named {entry['name']}: choose a name")
