@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import mmap
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -205,10 +205,7 @@ def _worst(verdicts: Sequence[Health]) -> Health | None:
 
 
 def fleet_status(
-    project: Path,
-    hosts: Sequence[Host],
-    runs: Sequence[PastRun],
-    assessments: Mapping[str, Assessment] | None = None,
+    project: Path, hosts: Sequence[Host], runs: Sequence[PastRun]
 ) -> list[TargetStatus]:
     """Return the status of ``hosts``. Runs recorded in another project are ignored."""
     folder = runs_folder(project).resolve()
@@ -237,7 +234,6 @@ def fleet_status(
             sighting=sightings.get(host.name, Sighting()).at(host.endpoint, now),
             history=histories.get(host.name) or TargetHistory(),
             active_run=active.get(host.name, ""),
-            assessment=(assessments or {}).get(host.name),
             active_run_name=run_names.get(host.name, ""),
             active_run_waits=waits.get(active.get(host.name, "")),
             applied_to_groups=[

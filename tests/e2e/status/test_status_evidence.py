@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
@@ -317,7 +318,8 @@ async def test_the_console_gets_the_diffs_of_pending_tasks(site):
     site.write("config", "old")
     site.run("check", "site.yml")
     assessments = await assess_in_child(site.folder, PluginSearch(beside=site.folder))
-    (here,) = fleet_status(site.folder, [Host(name="here")], project_runs(site.folder), assessments)
+    (here,) = fleet_status(site.folder, [Host(name="here")], project_runs(site.folder))
+    here = replace(here, assessment=assessments["here"])
     ((task, (change,)),) = pending_changes(site.folder, here).items()
     assert (task.name, change.before, change.after) == ("Config", "old", "1")
 
