@@ -221,8 +221,8 @@ def _load(
 
 def meant_playbooks(
     playbooks: Playbooks, targets: Sequence[TargetStatus], names: Sequence[str]
-) -> list[tuple[str, Prepared | Problem, list[str]]]:
-    """Return each playbook that is meant for some of ``targets``, or its error, with those targets.
+) -> list[tuple[LoadedPlaybook | BrokenPlaybook, list[str]]]:
+    """Return each playbook that is meant for some of ``targets``, with those targets.
 
     With ``names``, exactly those playbooks are meant, for all the targets that they allow.
     """
@@ -235,14 +235,10 @@ def meant_playbooks(
             chosen = [playbook.name for playbook in playbooks.meant_for(status, ledger)]
         for name in chosen:
             meant.setdefault(name, []).append(status.host.name)
-
-    def outcome(name: str) -> Prepared | Problem:
-        playbook = playbooks.load(name)
-        if playbook is None:
-            return Problem("playbook not found")
-        return playbook.prepared if isinstance(playbook, LoadedPlaybook) else playbook.problem
-
-    return [(name, outcome(name), selected) for name, selected in meant.items()]
+    return [
+        (playbooks.load(name) or BrokenPlaybook(name, Problem("playbook not found")), selected)
+        for name, selected in meant.items()
+    ]
 
 
 def masked_scopes(plan: TargetPlan) -> Scopes:

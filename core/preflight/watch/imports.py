@@ -6,82 +6,76 @@ the same defaults, variables and plugin config. Any difference means that both h
 
 from __future__ import annotations
 
-import os
 from collections.abc import Hashable, Mapping
 
 from msgspec.structs import replace
 
-from preflight.engine.preparation import Prepared
 from preflight.history.target_history import TargetHistory
-from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
+from preflight.status.playbooks import LoadedPlaybook
 from preflight.watch.observation import health_causes, task_cause
 
 
-class Watched:
-    """A playbook with its plans. ``name`` is its path in the project."""
+def needs_own_run(playbook: LoadedPlaybook, target: str, history: TargetHistory) -> bool:
+    """Return whether the status holds a result that no run of an importer would replace."""
+    health = history.health.get(playbook.name)
+    checks = {check.key for check in playbook.plans[target].health}
+    if health is not None and not checks.issuperset(health.check_keys or ()):
+        return True
+    attempt = history.read_ledger().attempts.get(playbook.name)
+    return attempt is not None and attempt.status == "refused"
 
-    def __init__(self, name: str, prepared: Prepared) -> None:
-        self.name = name
-        self._plugins = prepared.playbook.plugins
-        self._plans = {plan.host.name: plan for plan in prepared.plans}
-        files = prepared.playbook.files
-        *self._imported_files, self._file = (os.path.realpath(file.path) for file in files)
-        steps = (step for task in prepared.playbook.tasks for step in (task, *task.actions))
-        self._real_paths = {path: os.path.realpath(path) for path in {step.file for step in steps}}
 
-    def needs_own_run(self, target: str, history: TargetHistory) -> bool:
-        """Return whether the status holds a result that no run of an importer would replace."""
-        health = history.health.get(self.name)
-        checks = {check.key for check in self._plans[target].health}
-        if health is not None and not checks.issuperset(health.check_keys or ()):
-            return True
-        attempt = history.read_ledger().attempts.get(self.name)
-        return attempt is not None and attempt.status == "refused"
+def causes_in(
+    playbook: LoadedPlaybook, importer: LoadedPlaybook, target: str
+) -> dict[str, str] | None:
+    """Map a playbook's causes to those of ``importer``. Return ``None`` unless it has them all."""
+    keys = _keys_in(playbook, importer, target)
+    if keys is None:
+        return None
+    ours, theirs = playbook.plans[target], importer.plans[target]
+    causes = {playbook.name: importer.name}
+    for task in ours.tasks:
+        causes[task_cause(playbook.name, task.key)] = task_cause(importer.name, keys[task.key])
+    their_checks = health_causes(importer.name, theirs.health)
+    for key, paths in health_causes(playbook.name, ours.health).items():
+        causes |= dict.fromkeys(paths, their_checks[keys[key]][0])
+    return causes
 
-    def causes_in(self, importer: Watched, target: str) -> dict[str, str] | None:
-        """Map our causes to those of ``importer``. Return ``None`` unless it has them all."""
-        keys = self._keys_in(importer, target)
-        if keys is None:
+
+def _keys_in(
+    playbook: LoadedPlaybook, importer: LoadedPlaybook, target: str
+) -> dict[str, str] | None:
+    ours, theirs = playbook.plans.get(target), importer.plans.get(target)
+    if playbook.file not in importer.imported_files or ours is None or theirs is None:
+        return None
+    if ours.vars != theirs.vars:
+        return None
+    our_tasks, their_tasks = _by_place(playbook, target), _by_place(importer, target)
+    if not our_tasks.keys() <= their_tasks.keys():
+        return None
+    keys = {task.key: their_tasks[place].key for place, task in our_tasks.items()}
+    our_plugins = playbook.prepared.playbook.plugins
+    their_plugins = importer.prepared.playbook.plugins
+    for place, task in our_tasks.items():
+        if our_plugins.get(task.module) != their_plugins.get(task.module):
             return None
-        ours, theirs = self._plans[target], importer._plans[target]
-        causes = {self.name: importer.name}
-        for task in ours.tasks:
-            causes[task_cause(self.name, task.key)] = task_cause(importer.name, keys[task.key])
-        their_checks = health_causes(importer.name, theirs.health)
-        for key, paths in health_causes(self.name, ours.health).items():
-            causes |= dict.fromkeys(paths, their_checks[keys[key]][0])
-        return causes
+        if not _is_same(task, their_tasks[place], keys):
+            return None
+    return keys
 
-    def _keys_in(self, importer: Watched, target: str) -> dict[str, str] | None:
-        ours, theirs = self._plans.get(target), importer._plans.get(target)
-        if self._file not in importer._imported_files or ours is None or theirs is None:
-            return None
-        if ours.vars != theirs.vars:
-            return None
-        our_tasks, their_tasks = self._by_place(ours), importer._by_place(theirs)
-        if not our_tasks.keys() <= their_tasks.keys():
-            return None
-        keys = {task.key: their_tasks[place].key for place, task in our_tasks.items()}
-        for place, task in our_tasks.items():
-            if self._plugins.get(task.module) != importer._plugins.get(task.module):
-                return None
-            if not _is_same(task, their_tasks[place], keys):
-                return None
-        return keys
 
-    def _by_place(self, plan: TargetPlan) -> dict[Hashable, TaskSpec]:
-        """Return the tasks by where they are written. Those on one line are told apart by order."""
-        tasks: dict[Hashable, TaskSpec] = {}
-        for task in (*plan.tasks, *plan.health):
-            lines = tuple(
-                (self._real_paths[step.file], step.line) for step in (task, *task.actions)
-            )
-            position = 0
-            while (lines, task.is_health, position) in tasks:
-                position += 1
-            tasks[lines, task.is_health, position] = task
-        return tasks
+def _by_place(playbook: LoadedPlaybook, target: str) -> dict[Hashable, TaskSpec]:
+    """Return the tasks by where they are written. Those on one line are told apart by order."""
+    plan = playbook.plans[target]
+    tasks: dict[Hashable, TaskSpec] = {}
+    for task in (*plan.tasks, *plan.health):
+        lines = playbook.locations[task.key]
+        position = 0
+        while (lines, task.is_health, position) in tasks:
+            position += 1
+        tasks[lines, task.is_health, position] = task
+    return tasks
 
 
 def _is_same(ours: TaskSpec, theirs: TaskSpec, keys: Mapping[str, str]) -> bool:

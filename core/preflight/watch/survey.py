@@ -22,7 +22,7 @@ from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import connect, mask_credentials
 from preflight.engine.validation import blocking_errors
-from preflight.errors import ConfigError, PreflightError, Problem, Reason, TargetOfflineError
+from preflight.errors import ConfigError, PreflightError, Reason, TargetOfflineError
 from preflight.events import (
     Diagnostic,
     Event,
@@ -41,12 +41,18 @@ from preflight.records.last_seen import LastSeenRecorder, read_last_seen
 from preflight.records.run_folders import list_runs, mark_as_pass
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.vault import Vault
-from preflight.status.playbooks import Playbooks, always_pending, meant_playbooks
+from preflight.status.playbooks import (
+    BrokenPlaybook,
+    LoadedPlaybook,
+    Playbooks,
+    always_pending,
+    meant_playbooks,
+)
 from preflight.status.targets import fleet_status
 from preflight.system.listing import first_few
 from preflight.warnings import Warn
 from preflight.watch.applies import Applies
-from preflight.watch.imports import Watched
+from preflight.watch.imports import causes_in, needs_own_run
 from preflight.watch.observation import LOGIN, Observation
 
 _POLL_S = 0.25
@@ -73,7 +79,7 @@ class Survey:
         self._timeout_s = timeout_s
         self._applies = Applies(project.folder)
         self._cancel: Callable[[], object] = lambda: None
-        self._checked: defaultdict[str, list[Watched]] = defaultdict(list)  # by target
+        self._checked: defaultdict[str, list[LoadedPlaybook]] = defaultdict(list)  # by target
         self.is_stopped = False
         self.without_playbook: set[str] = set()
         self.observations: defaultdict[str, Observation] = defaultdict(Observation)
@@ -98,28 +104,26 @@ class Survey:
         histories = {status.host.name: status.history for status in statuses}
         library = Playbooks(self._project, self._plugins)
         meant = meant_playbooks(library, statuses, playbooks)
-        meant.sort(key=lambda each: _file_count(each[1]), reverse=True)  # importers first
-        for name, loaded, targets in meant:
+        meant.sort(key=lambda each: _import_count(each[0]), reverse=True)  # importers first
+        for playbook, targets in meant:
             self.without_playbook.difference_update(targets)
             available = self._available(targets)
-            if isinstance(loaded, Prepared):
-                watched = Watched(name, loaded)
+            if isinstance(playbook, LoadedPlaybook):
                 available = {
                     target
                     for target in available
-                    if not self._is_settled(watched, target)
-                    or watched.needs_own_run(target, histories[target])
+                    if not self._is_settled(playbook, target)
+                    or needs_own_run(playbook, target, histories[target])
                 }
                 for target in available:
-                    self._checked[target].append(watched)
+                    self._checked[target].append(playbook)
             if available:
-                await self._try_playbook(name, loaded, available)
+                await self._try_playbook(playbook, available)
 
         if with_problems:
-            known = meant_playbooks(library, statuses, with_problems)
-            for name, loaded, targets in known:
-                if isinstance(loaded, Prepared):
-                    self._follow_importers(Watched(name, loaded), targets)
+            for playbook, targets in meant_playbooks(library, statuses, with_problems):
+                if isinstance(playbook, LoadedPlaybook):
+                    self._follow_importers(playbook, targets)
 
         uncontacted = [host for host in hosts if LOGIN not in self.observations[host.name].examined]
         available = self._available([host.name for host in uncontacted])
@@ -134,23 +138,23 @@ class Survey:
         for target in self.skipped:
             self.observations.pop(target, None)
 
-    def _is_settled(self, playbook: Watched, target: str) -> bool:
+    def _is_settled(self, playbook: LoadedPlaybook, target: str) -> bool:
         """Return whether the check of an importer has found all that the playbook's own would."""
         observation = self.observations[target]
         for importer in self._checked[target]:
-            causes = playbook.causes_in(importer, target)
+            causes = causes_in(playbook, importer, target)
             if causes is not None and observation.has_settled(importer.name, causes.values()):
                 return True
         return False
 
-    def _follow_importers(self, playbook: Watched, targets: Collection[str]) -> None:
+    def _follow_importers(self, playbook: LoadedPlaybook, targets: Collection[str]) -> None:
         """Where a playbook was not checked itself, let an importer speak for its problems."""
         for target in targets:
             checked = self._checked[target]
             if any(each.name == playbook.name for each in checked):
                 continue
             for importer in checked:
-                self.observations[target].follow(playbook.causes_in(importer, target) or {})
+                self.observations[target].follow(causes_in(playbook, importer, target) or {})
 
     def _available(self, targets: Collection[str]) -> set[str]:
         """Return the targets that may be contacted. A second refused login could lock one out."""
@@ -200,18 +204,18 @@ class Survey:
                 self.skipped[target] = "not_set_up"
 
     async def _try_playbook(
-        self, name: str, loaded: Prepared | Problem, targets: Collection[str]
+        self, playbook: LoadedPlaybook | BrokenPlaybook, targets: Collection[str]
     ) -> None:
         try:
-            if not isinstance(loaded, Prepared):
-                raise ConfigError([loaded])
-            await self._check_playbook(name, self._as_pass(loaded, targets))
+            if isinstance(playbook, BrokenPlaybook):
+                raise ConfigError([playbook.problem])
+            await self._check_playbook(playbook.name, self._as_pass(playbook.prepared, targets))
         except (ConfigError, PreflightError, OSError) as exc:
             cause = exc.problems[0] if isinstance(exc, ConfigError) else exc
-            error = debug_log.mask(f"{name} cannot be checked: {cause}")
+            error = debug_log.mask(f"{playbook.name} cannot be checked: {cause}")
             self.errors.append(error)
             for target in targets:
-                self.observations[target].gave_up(name, error)
+                self.observations[target].gave_up(playbook.name, error)
 
     def _as_pass(self, prepared: Prepared, targets: Collection[str]) -> Prepared:
         """Return a playbook's run as a check of ``targets``, with all their health checks."""
@@ -288,8 +292,8 @@ class Survey:
             last_seen.save()
 
 
-def _file_count(loaded: Prepared | Problem) -> int:
-    return len(loaded.playbook.files) if isinstance(loaded, Prepared) else 1
+def _import_count(playbook: LoadedPlaybook | BrokenPlaybook) -> int:
+    return len(playbook.imported_files) if isinstance(playbook, LoadedPlaybook) else 0
 
 
 class _PlaybookCheck:
