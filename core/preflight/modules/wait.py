@@ -108,8 +108,7 @@ class WaitModule:
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         params = bind_wait(args)
-        script = _probe_script(params) + f"met && exit 0\nexit {_NOT_YET}\n"
-        if await _run_probe(script, params, ctx):
+        if await self.is_met(params, ctx):
             return CheckResult(needs_change=False, message=f"{describe_condition(params)} already")
         return CheckResult(
             needs_change=True, message=f"would wait until {describe_condition(params)}"
@@ -117,13 +116,22 @@ class WaitModule:
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         params = bind_wait(args)
-        timeout = math.ceil(parse_duration(params.timeout) * 100)
-        interval = math.ceil(parse_duration(params.interval) * 100)
-        preamble = f"timeout={timeout}\ninterval={interval}{CLOCK}{_GIVE_UP}"
-        if not await _run_probe(preamble + _probe_script(params) + _LOOP, params, ctx):
+        if not await self.wait_until_met(params, ctx):
             message = f"timed out after {params.timeout} waiting until {describe_condition(params)}"
             raise ModuleError(message, Reason.TIMEOUT)
         return ApplyResult(message=describe_condition(params))
+
+    async def is_met(self, params: WaitParams, ctx: TaskContext) -> bool:
+        """Test the condition once, without waiting."""
+        script = _probe_script(params) + f"met && exit 0\nexit {_NOT_YET}\n"
+        return await _run_probe(script, params, ctx)
+
+    async def wait_until_met(self, params: WaitParams, ctx: TaskContext) -> bool:
+        """Wait for the condition, and return whether it was met in time."""
+        timeout = math.ceil(parse_duration(params.timeout) * 100)
+        interval = math.ceil(parse_duration(params.interval) * 100)
+        preamble = f"timeout={timeout}\ninterval={interval}{CLOCK}{_GIVE_UP}"
+        return await _run_probe(preamble + _probe_script(params) + _LOOP, params, ctx)
 
 
 def bind_wait(args: Args) -> WaitParams:

@@ -8,10 +8,9 @@ from contextlib import suppress
 
 import msgspec
 
-from preflight.errors import ModuleError, Reason
-from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
+from preflight.interfaces.module import TaskContext
 from preflight.modules.support.params import as_text
-from preflight.modules.wait import WaitParams, bind_wait, describe_condition, parse_address
+from preflight.modules.wait import WaitModule, WaitParams, parse_address
 from preflight.modules.windows.support.scripted import run_check
 from preflight.project.settings import parse_duration
 
@@ -23,41 +22,28 @@ class _Condition(msgspec.Struct, frozen=True, kw_only=True):
     met: bool
 
 
-class WindowsWait:
+class WindowsWait(WaitModule):
     """Polls with one short call per attempt, because a long call would block the other tasks."""
 
-    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        """Test the condition once, without waiting."""
-        params = bind_wait(args)
-        if await _is_met(params, ctx):
-            return CheckResult(needs_change=False, message=f"{describe_condition(params)} already")
-        return CheckResult(
-            needs_change=True, message=f"would wait until {describe_condition(params)}"
-        )
+    async def is_met(self, params: WaitParams, ctx: TaskContext) -> bool:
+        text = as_text(params.target)
+        query: dict[str, object] = {"condition": params.condition, "path": text}
+        if params.condition == "port_open":
+            query["address"], query["port"] = parse_address(text)
+        return (await run_check("wait", query, _Condition, ctx)).met
 
-    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
-        """Wait for the condition, or raise with ``Reason.TIMEOUT``."""
-        params = bind_wait(args)
+    async def wait_until_met(self, params: WaitParams, ctx: TaskContext) -> bool:
         timeout, interval = parse_duration(params.timeout), parse_duration(params.interval)
         deadline = time.monotonic() + timeout
         with suppress(TimeoutError):
             async with asyncio.timeout(timeout + LAST_ATTEMPT_S):
                 while True:
-                    if await _is_met(params, ctx):
-                        return ApplyResult(message=describe_condition(params))
+                    if await self.is_met(params, ctx):
+                        return True
                     if (remaining := deadline - time.monotonic()) <= 0:
                         break
                     await asyncio.sleep(min(interval, remaining))
-        message = f"timed out after {params.timeout} waiting until {describe_condition(params)}"
-        raise ModuleError(message, Reason.TIMEOUT)
-
-
-async def _is_met(params: WaitParams, ctx: TaskContext) -> bool:
-    text = as_text(params.target)
-    query: dict[str, object] = {"condition": params.condition, "path": text}
-    if params.condition == "port_open":
-        query["address"], query["port"] = parse_address(text)
-    return (await run_check("wait", query, _Condition, ctx)).met
+        return False
 
 
 MODULE = WindowsWait()
