@@ -162,7 +162,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     """Compares by content, stages all new files, and only then changes the folder."""
 
     def bind(self, args: Args) -> SyncParams:
-        params = bind_sync(args)
+        params = bind(args, SyncParams)
         refuse_windows_path("dest", params.dest)
         refuse_windows_path("remote_src", params.remote_src or "")
         return params
@@ -335,11 +335,6 @@ def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:
     return items
 
 
-def bind_sync(args: Args) -> SyncParams:
-    """Validate the params with the rules that all platforms share."""
-    return bind(args, SyncParams)
-
-
 def _is_build(args: Args) -> bool:
     return args.get("build") is True
 
@@ -440,7 +435,6 @@ BUILTIN = Builtin(
     ByRuntime(SyncModule(), "sync"),
     Requirements(runtimes=EVERYWHERE),
     stages=True,
-    validate=bind_sync,
     sources=("src",),
     list_folder=list_source,
     exclude_param="exclude",

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.sync import SyncModule, SyncParams, bind_sync
+from preflight.modules.support.params import bind
+from preflight.modules.sync import SyncModule, SyncParams
 from preflight.modules.transfers.deletion import expect_drive
 from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.support.programs import run_program
@@ -14,7 +15,7 @@ class WindowsSync(SyncModule):
     """Syncs a folder, whose new files inherit its permissions."""
 
     def bind(self, args: Args) -> SyncParams:
-        params = bind_sync(args)
+        params = bind(args, SyncParams)
         reject_permissions(params)
         if params.delete or params.build:
             expect_drive(params.dest)
