@@ -7,15 +7,13 @@ implementations are in the ``windows`` package.
 from __future__ import annotations
 
 import importlib
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cache
 from types import ModuleType
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:  # listing the names must not import it
     from preflight.modules.support.builtin import Builtin
-
-T = TypeVar("T")
 
 _FILES = (
     "archive",
@@ -66,17 +64,16 @@ RESERVED = frozenset(
 """Names that plugins cannot use. A plugin overrides any other built-in, which it may predate."""
 
 
-class _LazyMapping(Mapping[str, T]):
+class _LazyMapping(Mapping[str, "Builtin"]):
     """A mapping that loads each value on access, because a playbook uses only a few modules."""
 
-    def __init__(self, names: Iterable[str], load: Callable[[str], T]) -> None:
+    def __init__(self, names: Iterable[str]) -> None:
         self._names = dict.fromkeys(names)
-        self._load = load
 
-    def __getitem__(self, name: str) -> T:
+    def __getitem__(self, name: str) -> Builtin:
         if name not in self._names:
             raise KeyError(name)
-        return self._load(name)
+        return _import_builtin(name)
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._names)
@@ -102,12 +99,12 @@ def reference_text(name: str) -> str:
     return _import_file(name).__doc__ or ""
 
 
-BUILTINS = _LazyMapping(_FILE_OF, _import_builtin)
+BUILTINS = _LazyMapping(_FILE_OF)
 
 
 def builtins_without(plugins: Collection[str]) -> Mapping[str, Builtin]:
     """Return the built-ins that ``plugins`` do not override."""
-    return _LazyMapping((name for name in BUILTINS if is_builtin(name, plugins)), _import_builtin)
+    return _LazyMapping(name for name in BUILTINS if is_builtin(name, plugins))
 
 
 def is_builtin(module: str, plugins: Collection[str]) -> bool:
