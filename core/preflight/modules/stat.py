@@ -34,7 +34,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Literal, Protocol
+from typing import Literal
 
 import msgspec
 
@@ -93,10 +93,6 @@ class PathInfo(msgspec.Struct, frozen=True, kw_only=True):
     group: str | None = None
 
 
-class _Inspect(Protocol):
-    async def __call__(self, params: StatParams, ctx: TaskContext, /) -> PathInfo: ...
-
-
 async def _inspect_posix(params: StatParams, ctx: TaskContext) -> PathInfo:
     refuse_windows_path("path", params.path)
     variables = f"path={quote_path(params.path)} {assign(checksum=params.checksum)}"
@@ -112,7 +108,7 @@ async def _inspect_posix(params: StatParams, ctx: TaskContext) -> PathInfo:
     return msgspec.convert(values, PathInfo, strict=False)
 
 
-_INSPECTORS = ByRuntime[_Inspect](_inspect_posix, "stat", "inspect")
+_INSPECTORS = ByRuntime(_inspect_posix, "stat", "inspect")
 
 
 class StatModule:
