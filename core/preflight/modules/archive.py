@@ -376,9 +376,7 @@ async def _is_created(params: ArchiveParams, ctx: TaskContext) -> bool:
     """Return whether ``creates`` exists, and is not the result of an interrupted attempt."""
     if params.creates is None or ctx.after_failure:
         return False
-    path = params.creates
-    if not is_windows_path(path):
-        path = posixpath.join(params.dest, path)
+    path = path_in(params.dest, params.creates)
     if not (await inspect_path(path, ctx)).exists:
         return False
     return not (await inspect_path(posixpath.join(params.dest, STAGING_NAME), ctx)).exists

@@ -10,6 +10,7 @@ from preflight.modules.transfers.excludes import Excludes
 from preflight.modules.transfers.goal import Goal, Items
 from preflight.modules.transfers.plan import SyncPlan
 from preflight.modules.transfers.tree import Tree, parent_of, stays_inside, without_excluded
+from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMED = 10
@@ -78,5 +79,4 @@ def _unknown_in_copy(goal: Goal, dest: Tree, items: Items, of_others: Set[str]) 
 
 
 def _some(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_NAMED} more" if len(names) > _MAX_NAMED else ""
-    return ", ".join(repr(f"/{name}") for name in names[:_MAX_NAMED]) + more
+    return first_few([repr(f"/{name}") for name in names], _MAX_NAMED)

@@ -14,6 +14,7 @@ from preflight.events import Change
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import ExecResult
+from preflight.system.listing import first_few
 from preflight.warnings import Warn
 
 _LINE = re.compile(r"^preflight-discards: ([^\r\n]+)", re.MULTILINE)
@@ -40,10 +41,9 @@ def with_discards(check: CheckResult, result: ExecResult, ctx: TaskContext) -> C
         )
     changes = [Change(path=path, before="local change", after="discarded") for path in paths]
     folder = check.message.partition(": ")[0].rstrip("/") + "/"  # if the message begins with it
-    names = ", ".join(path.removeprefix(folder) for path in paths[:_MAX_SHOWN])
-    more = f" and {len(paths) - _MAX_SHOWN} more" if len(paths) > _MAX_SHOWN else ""
+    names = first_few([path.removeprefix(folder) for path in paths], _MAX_SHOWN)
     return replace(
         check,
-        message=f"{check.message}; discards {names}{more}",
+        message=f"{check.message}; discards {names}",
         essential=[*changes, Change(path="", after=check.message)],
     )
