@@ -373,9 +373,6 @@ def _trial(machine: Machine) -> Trial:
 
 
 class _ScheduledTaskModule(ScriptedModule[DesiredTask, TaskState]):
-    def is_free_text(self, _params: DesiredTask, change: Change) -> bool:
-        return change.path.endswith("(arguments)")
-
     def warnings(
         self, params: DesiredTask, state: TaskState, diff: Diff, _ctx: TaskContext
     ) -> list[NamedWarning]:
@@ -412,6 +409,7 @@ _MODULE = _ScheduledTaskModule(
     diff=_diff,
     title=_title,
     resource=lambda desired, _: ("scheduled task", _title(desired)),
+    is_free_text=lambda _, change: change.path.endswith("(arguments)"),
     account=lambda desired: desired.run_as,
 )
 

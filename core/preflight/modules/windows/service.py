@@ -137,9 +137,6 @@ class WindowsService(ScriptedModule[ServiceParams, ServiceState]):
             wait_for_earlier_tasks(params, ctx)
         return state
 
-    def is_free_text(self, _params: ServiceParams, change: Change) -> bool:
-        return change.path.endswith("(command)")
-
     def redact(
         self, params: ServiceParams, state: ServiceState, changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
@@ -171,4 +168,5 @@ MODULE = WindowsService(
     diff=_diff,
     title=lambda params: f"the service {params.name}",
     resource=lambda params, service: ("service", service.name or params.name),
+    is_free_text=lambda _, change: change.path.endswith("(command)"),
 )
