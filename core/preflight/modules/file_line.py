@@ -300,8 +300,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         if state.edited.content == (file.content or b""):
             return Diff()
         expect_writable(path, file)
-        old, new = file.content, state.edited.content
-        missing, old = old is None, old or b""
+        old, new = file.content or b"", state.edited.content
         if max(len(old), len(new)) > MAX_SHOWN_BYTES:
             old, new = _excerpts(old, new)
         before = None if missing else display_content(old)
