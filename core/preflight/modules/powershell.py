@@ -138,7 +138,6 @@ _POSIX_EXIT = "if ($LASTEXITCODE -and $LASTEXITCODE % 256 -eq 0) { exit 255 }\ne
 # The way PowerShell 5.1 and 7 print an error record, in any language. $Error is no substitute,
 # because it also holds the errors that the script has handled.
 _ERROR_RECORD = re.compile(r"FullyQualifiedErrorId|^[A-Z]\w+-[A-Z]\w+: |^\S+: .*\.ps1:\d+$")
-# A statement that neither waits for its process nor keeps a handle to it. Splatting may add -Wait.
 _MAX_WRAPPED_LINES = 3
 _POSITION = re.compile(r":\d+ \S+: ?\d+$")  # "At line:1 char:1", in any language
 
