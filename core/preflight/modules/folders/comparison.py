@@ -50,8 +50,6 @@ from preflight.modules.transfers.tree import Tree, kept_names, parent_of
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
-_NAMED_FILES = 3
-
 
 class BuildState(NamedTuple):
     """The manifests before and after the update, and what is as ``installed`` lists it."""
@@ -195,7 +193,7 @@ async def inspect_folder(
         ctx.warn(
             Warn.PRIVATE_SOURCE.saying(
                 f"private in the source, but every account can read the copy in {goal.path}: "
-                f"{first_few(names, _NAMED_FILES)}; exclude them and use 'file' "
+                f"{first_few(names)}; exclude them and use 'file' "
                 'with mode: "0600" '
                 "and their reader as owner, or run chmod o+rX in the source if that is intended"
             )
@@ -225,7 +223,7 @@ def _is_yet_to_be_prepared(goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
 def not_executable_warning(path: str, names: list[str]) -> NamedWarning:
     return Warn.NOT_EXECUTABLE.saying(
         f"executable in the source, but this task cannot make it so in {path}: "
-        f"{first_few(names, _NAMED_FILES)}; run chmod +x there, or chmod -x in the source"
+        f"{first_few(names)}; run chmod +x there, or chmod -x in the source"
     )
 
 

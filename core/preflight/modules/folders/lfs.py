@@ -20,8 +20,6 @@ from preflight.sources.lfs import POINTER_SIZES, pull_advice, read_pointer
 from preflight.system.listing import first_few
 from preflight.warnings import Warn
 
-_NAMED_FILES = 3
-
 
 def lacking_content(items: Items, steps: Commit) -> Items:
     """Return the files that ``steps`` would have to take from a pointer."""
@@ -41,7 +39,7 @@ async def allow_pointers(
 
 
 def lacking_error(goal: Goal, pointers: Items) -> SourceError:
-    names = first_few(list(pointers), _NAMED_FILES)
+    names = first_few(list(pointers))
     problem = f"{goal.path} needs {names}, for which {goal.origin} has only Git LFS pointers"
     fix = "run git lfs pull, and pack the archive again"
     if not goal.is_archive:

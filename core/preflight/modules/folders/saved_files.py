@@ -25,8 +25,6 @@ from preflight.modules.transfers.saved_source import come_to_rest, current_ident
 from preflight.modules.transfers.tree import Tree, parent_of
 from preflight.system.listing import first_few
 
-_NAMED_FILES = 3
-
 
 class FilesSavedError(Exception):
     """Ends an update that has replaced nothing yet. ``source`` lists the new content."""
@@ -75,7 +73,7 @@ def read_again(
         has_new_content |= sha256 != file.sha256
     if vanished and (is_build or not _can_do_without(vanished[0], source, deletes=deletes)):
         raise ModuleError(
-            f"{first_few(sorted(vanished), _NAMED_FILES)} vanished from {source.root} during the "
+            f"{first_few(sorted(vanished))} vanished from {source.root} during the "
             "upload, so nothing was replaced or deleted: apply again when the source is complete"
         )
     return replace(source, entries=entries) if has_new_content or vanished else None
@@ -108,7 +106,7 @@ def with_new_files(saved: Tree, now: Tree, *, is_build: bool) -> Tree:
     new = {name: entry for name, entry in now.entries.items() if name not in saved.entries}
     if late := sorted(name for name in new if is_build or new[name].size >= LARGE_BYTES):
         raise ModuleError(
-            f"{first_few(late, _NAMED_FILES)} appeared in {saved.root} during the upload, so "
+            f"{first_few(late)} appeared in {saved.root} during the upload, so "
             "nothing was replaced or deleted: apply again when the source is complete"
         )
     return replace(saved, entries=saved.entries | new)

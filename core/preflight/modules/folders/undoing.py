@@ -15,8 +15,6 @@ from preflight.interfaces.module import TaskContext
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
-_NAMED_FILES = 3
-
 
 def holds_back(module: str, what: str, fix: str, ctx: TaskContext) -> bool:
     """Warn that ``module`` would bring back ``what``, and return whether it must not."""
@@ -58,4 +56,4 @@ def not_noted_warning(folder: str) -> NamedWarning:
 
 
 def named(names: Collection[str]) -> str:
-    return first_few(sorted(names), _NAMED_FILES)
+    return first_few(sorted(names))

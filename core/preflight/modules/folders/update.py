@@ -35,8 +35,6 @@ from preflight.modules.transfers.staging import folders_of, for_later, with_sent
 from preflight.modules.transfers.tree import STAGING_NAME, Tree
 from preflight.system.listing import first_few
 
-_NAMED_FILES = 3
-
 Stage = Callable[[Comparison], Awaitable[Tree]]
 """Brings the plan's files into the staging folder, verifies them, and returns its listing."""
 
@@ -94,7 +92,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         goal = goal._replace(kept=goal.kept | written)
         after = await compare(goal, dest, found.permissions, None, ctx, verifies=True)
         found.plan.drop_remaining_folders(dest)
-        revised, names = found, first_few(sorted(written), _NAMED_FILES)
+        revised, names = found, first_few(sorted(written))
         left = f"; written on the target meanwhile, and left: {names}"
     left += "".join(f"; removed {change.path}" for change in saved.changes)
     return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised)

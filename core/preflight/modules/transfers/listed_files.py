@@ -24,7 +24,6 @@ from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 from preflight.system.writers import OPEN_FILES
 
-_NAMED_FILES = 3
 _QUIET_S = 5.0  # after this long without a write, an open file counts as complete
 _POLL_S = 0.05
 
@@ -80,6 +79,6 @@ async def expect_unwritten(files: Iterable[ListedFile]) -> None:
     """Raise if one of these sources was written to after it was listed."""
     if paths := await run_in_thread(lambda: [file.path for file in files if file.is_written()]):
         raise ModuleError(
-            f"{first_few(paths, _NAMED_FILES)} changed while it was sent, so nothing was replaced: "
+            f"{first_few(paths)} changed while it was sent, so nothing was replaced: "
             "try again when it is completely written, or exclude it"
         )

@@ -22,8 +22,6 @@ from preflight.modules.transfers.tree import Tree
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
-_NAMED_FILES = 3
-
 
 def managed_by_others(goal: Goal, items: Items, dest: Tree, ctx: TaskContext) -> set[str]:
     """Return the entries that the source lacks, but that belong to another task."""
@@ -113,7 +111,7 @@ def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list
     if not names:
         return []
     problem = f"this task overwrites what another task writes in {goal.path}"
-    fix = f"add {first_few(names, _NAMED_FILES)} to exclude, or to keep if it is a default"
+    fix = f"add {first_few(names)} to exclude, or to keep if it is a default"
     return [Warn.CONFLICTING_TASKS.saying(f"{problem}: {fix}")]
 
 
