@@ -186,9 +186,6 @@ class Download:
             with suppress(TargetError):
                 self.write(data)
 
-    def close(self) -> None:
-        """Do nothing: the sink belongs to the caller."""
-
 
 def describe_os_error(exc: OSError | ValueError) -> str:
     """Return the error's message without the errno and path that Python adds."""
