@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Awaitable, Callable
-from functools import partial
 
 from preflight.errors import Reason, TargetError
 from preflight.interfaces.sudo import PasswordSource
@@ -177,7 +176,7 @@ class SudoAuthLock:
 
         async def verify_with(password: str) -> None:
             tried = Become(user=become.user, password=password)
-            await self.verify(tried, partial(attempt, tried))
+            await self._verify(tried, attempt)
 
         stored = become.password
         password = source.password_for(stored) if source else stored
@@ -190,16 +189,16 @@ class SudoAuthLock:
             password = await source.obtain(verify_with, exc, stored)
         return Become(user=become.user, password=password)
 
-    async def verify(self, become: Become | None, attempt: Callable[[], Awaitable[object]]) -> None:
+    async def _verify(self, become: Become, attempt: Callable[[Become], Awaitable[object]]) -> None:
         """Run ``attempt`` alone the first time ``become`` is used, and remember the result."""
-        if become is None or become in self.accepted:
+        if become in self.accepted:
             return
         async with self._lock:
             if error := self._rejected.get(become.password):
                 raise TargetError(error.message, error.reason)
             if become not in self.accepted:
                 try:
-                    await attempt()
+                    await attempt(become)
                 except TargetError as exc:
                     if exc.reason is Reason.SUDO_AUTH_FAILED:
                         self._rejected[become.password] = exc
