@@ -88,9 +88,11 @@ class Operation:
     def out_ended(self) -> bool:
         return self._code is not None
 
-    def abandon(self) -> None:
-        """End the operation because its shell has exited."""
-        self._end()
+    def end(self) -> None:
+        """Wake all waiters, because the script has finished or its shell has exited."""
+        self.started.set()
+        self.wants_data.set()
+        self.ended.set()
 
     def on_stdout_marker(self, fields: list[str]) -> None:
         match fields:
@@ -123,12 +125,7 @@ class Operation:
     def _check_ended(self) -> None:
         if self._code is not None and self.err_ended:
             self.code = self._code
-            self._end()
-
-    def _end(self) -> None:
-        self.started.set()
-        self.wants_data.set()
-        self.ended.set()
+            self.end()
 
 
 class Follower:
@@ -187,7 +184,7 @@ class WorkShell:
         self._out = MarkerParser(operation.token, route_stdout, operation.on_stdout_marker)
         self._err = MarkerParser(operation.token, route_stderr, operation.on_stderr_marker)
         if self._exited:
-            operation.abandon()
+            operation.end()
         return operation
 
     def detach(self) -> None:
@@ -215,9 +212,9 @@ class WorkShell:
         for parser in filter(None, (self._out, self._err)):
             parser.close()
         if self._operation is not None:
-            self._operation.abandon()
+            self._operation.end()
         if self._follower is not None:
-            self._follower.operation.abandon()
+            self._follower.operation.end()
 
 
 class PooledShell(Protocol):
