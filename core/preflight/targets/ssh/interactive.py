@@ -13,6 +13,7 @@ from contextlib import suppress
 from preflight.errors import TargetError
 from preflight.project.inventory.hosts import Host
 from preflight.system.asyncssh_adapter import asyncssh
+from preflight.system.cancellation import wait_at_most
 from preflight.system.terminal import raw_input_mode
 from preflight.targets.ssh.connection import Connection, ConnectionPool
 from preflight.targets.ssh.handshake import describe_error
@@ -105,8 +106,7 @@ async def _relay(connection: Connection, keyboard: Keyboard) -> None:
 
     keyboard.start(read_keys)
     while not screen.closed.is_set():
-        with suppress(TimeoutError):
-            await asyncio.wait_for(screen.closed.wait(), _RESIZE_POLL_S)
+        await wait_at_most(_RESIZE_POLL_S, screen.closed)
         if size != (size := shutil.get_terminal_size()):
             channel.change_terminal_size(size.columns, size.lines)
     if not connection.is_open and channel.get_returncode() is None:

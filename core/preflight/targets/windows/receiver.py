@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 
+from preflight.system.cancellation import wait_at_most
 from preflight.targets.windows.frames import Frame, FrameDecoder
 
 RESEND_S = 1.0
@@ -59,7 +59,5 @@ class FrameReceiver:
         delay_s = RESEND_S
         while not self._caught_up.is_set() and not self._closed:
             await self._request_resend(self._decoder.expected)
-            with suppress(TimeoutError):
-                async with asyncio.timeout(delay_s):
-                    await self._caught_up.wait()
+            await wait_at_most(delay_s, self._caught_up)
             delay_s *= 2
