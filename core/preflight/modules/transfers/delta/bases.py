@@ -42,10 +42,6 @@ class NewFile(NamedTuple):
     part: Part
     sha256: str
 
-    @property
-    def is_media(self) -> bool:
-        return is_media(self.name)
-
 
 def extension(name: str) -> str:
     return posixpath.splitext(name)[1].lower()
@@ -62,7 +58,7 @@ def is_worth_patching(name: str, size: int) -> bool:
 
 def worth_searching(files: Sequence[NewFile]) -> list[NewFile]:
     """Return the files in which to look for the blocks of an old version that has no chunk list."""
-    return [f for f in files if f.part.size >= (LARGE_BYTES if f.is_media else SMALL_BYTES)]
+    return [f for f in files if f.part.size >= (LARGE_BYTES if is_media(f.name) else SMALL_BYTES)]
 
 
 def new_files(files: Mapping[Part, str], old: OldFiles) -> list[NewFile]:

@@ -255,7 +255,7 @@ class Sender:
         unlisted = [file for file in large if file in versions and not found.get(file)]
         if read_only:  # coarse blocks find a film's new tags, but little in a program
             self._rough = set(unlisted)
-            unlisted = [file for file in unlisted if file.is_media]
+            unlisted = [file for file in unlisted if bases.is_media(file.name)]
         with self._optional("search old files"):
             paths = {file: self._old_path(versions[file]) for file in unlisted}
             found |= await self._search(paths, read_only=read_only)
