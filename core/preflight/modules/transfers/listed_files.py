@@ -32,6 +32,13 @@ def identity_of(status: os.stat_result) -> str:
     return f"{status.st_ino} {status.st_size} {status.st_mtime_ns or 0}"  # a bundle has no times
 
 
+def current_identity(path: str) -> str:
+    try:
+        return identity_of(packed.stat(path))
+    except OSError:
+        return ""
+
+
 class ListedFile(NamedTuple):
     """A file on the controller, with its :func:`identity_of` from before it was hashed."""
 
@@ -52,11 +59,8 @@ class ListedFile(NamedTuple):
 
     def is_touched(self) -> bool:
         """Return whether the same file now has another size or time. This reads no content."""
-        try:
-            now = identity_of(packed.stat(self.path))
-        except OSError:
-            return False
-        return now != self.identity and now.split()[0] == self.identity.split()[0]
+        now = current_identity(self.path)
+        return now not in ("", self.identity) and now.split()[0] == self.identity.split()[0]
 
     def is_written(self) -> bool:
         """Return whether the same file now has other content. Blocks."""

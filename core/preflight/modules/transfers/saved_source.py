@@ -19,9 +19,8 @@ from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules.support.params import source_file
-from preflight.modules.transfers.listed_files import identity_of
+from preflight.modules.transfers.listed_files import current_identity
 from preflight.sources.digests import current_signature
-from preflight.system import packed
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 from preflight.system.writers import OpenFiles
 
@@ -67,13 +66,6 @@ def _is_saved(path: Path) -> bool:
     except OSError:
         return False
     return status.st_size < LARGE_BYTES and not OpenFiles().has_writer(str(path), status.st_mtime)
-
-
-def current_identity(path: str) -> str:
-    try:
-        return identity_of(packed.stat(path))
-    except OSError:
-        return ""
 
 
 def come_to_rest(paths: Sequence[str]) -> bool:
