@@ -14,6 +14,7 @@ from preflight.plan.planner import CompletedTask, TargetPlan
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import TaskSpec, actions_of
 from preflight.project.playbook.task_keys import slug
+from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_LISTED = 12
@@ -115,14 +116,14 @@ def keep_run_targets(
     warnings: list[NamedWarning] = []
     if new := [plan.host.name for plan in remaining if plan.host.name not in known]:
         message = f"left out, as not part of run {retry.run_id}: use apply"
-        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{_format_names(new)}: {message}"))
+        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{first_few(new, _MAX_LISTED)}: {message}"))
     unfinished = (name for name, is_complete in retry.targets.items() if not is_complete)
     if lost := [name for name in unfinished if name not in selected and named & {"", name}]:
         message = (
             f"unfinished in run {retry.run_id}, but no longer among the playbook's targets: "
             "restore the inventory and targets, or use apply"
         )
-        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{_format_names(lost)}: {message}"))
+        warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{first_few(lost, _MAX_LISTED)}: {message}"))
         if not plans or (new and set(lost).intersection(retry.unproven)):
             raise ConfigError(warnings)
     return plans, warnings
@@ -139,8 +140,8 @@ def renamed_tasks(remaining: Sequence[TargetPlan], retry: Retry) -> list[NamedWa
     if not new:
         return []
     message = (
-        f"completed, but no longer in the playbook: {_format_names(sorted(gone))}; "
-        f"new tasks run even if they were only renamed: {_format_names(sorted(new))}"
+        f"completed, but no longer in the playbook: {first_few(sorted(gone), _MAX_LISTED)}; "
+        f"new tasks run even if they were only renamed: {first_few(sorted(new), _MAX_LISTED)}"
     )
     return [Warn.RETRY_DIFFERS.saying(message)]
 
@@ -218,15 +219,10 @@ def _path_error(plans: Sequence[TargetPlan], path: str) -> str:
     if plan is None:
         names = [plan.host.name for plan in plans]
         named = [*names, *(task.name for task in _all_tasks(plans))]
-        hint = did_you_mean(target, named) or f"; valid names: {_format_names(named)}"
+        hint = did_you_mean(target, named) or f"; valid names: {first_few(named, _MAX_LISTED)}"
         return f"--only {path}: the run has no target or task {target!r}{hint}"
     keys = [task.key for task in plan.tasks]
     if key and not any(covers(key, task_key) for task_key in keys):
-        hint = did_you_mean(key, keys) or f"; valid names: {_format_names(keys)}"
+        hint = did_you_mean(key, keys) or f"; valid names: {first_few(keys, _MAX_LISTED)}"
         return f"--only {path}: {target} has no task {key!r}{hint}"
     return ""
-
-
-def _format_names(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
-    return ", ".join(names[:_MAX_LISTED]) + more

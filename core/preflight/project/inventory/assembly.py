@@ -32,6 +32,7 @@ from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import literal_templates
+from preflight.system.listing import first_few
 from preflight.system.paths import resolve_path
 from preflight.warnings import NamedWarning, Warn
 
@@ -262,8 +263,7 @@ class _Assembly:
             except msgspec.ValidationError:
                 self._problems += map(problem, violations(fields, HostEntry, templates=False))
         for cause, names in left_out.values():
-            more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
-            cause.message += f"; left out: {', '.join(names[:_MAX_LISTED])}{more}"
+            cause.message += f"; left out: {first_few(names, _MAX_LISTED)}"
             self._warnings.append(Warn.HOST_LEFT_OUT.about(cause))
 
 
