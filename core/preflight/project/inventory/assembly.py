@@ -170,8 +170,10 @@ class _Assembly:
                     self._problems.append(locate(f"the group {child!r} is not defined{hint}"))
         try:
             return GroupTree(children)
-        except GroupCycleError as exc:
-            raise ConfigError([children[exc.names[0]][exc.names[1]](str(exc))]) from None
+        except CycleError as exc:
+            names: list[str] = exc.args[1]  # starts and ends with the same group, outer first
+            message = f"a group contains itself: {' -> '.join(names)}; remove one of them"
+            raise ConfigError([children[names[0]][names[1]](message)]) from None
 
     def _variables(self, host_names: Sequence[str]) -> InventoryVariables:
         files, ansible = self._files, self._ansible
@@ -327,16 +329,8 @@ def _ambiguous_names(
                 yield Warn.HOST_NAMED_LIKE_GROUP.about(entry.problem(Violation(("name",), message)))
 
 
-class GroupCycleError(ValueError):
-    """Groups contain each other. ``names`` starts and ends with the same group, outer first."""
-
-    def __init__(self, names: list[str]) -> None:
-        super().__init__(f"a group contains itself: {' -> '.join(names)}; remove one of them")
-        self.names = names
-
-
 class GroupTree:
-    """The nesting of groups, given each one's children. Raises :class:`GroupCycleError`."""
+    """The nesting of groups, given each one's children. Raises ``CycleError``."""
 
     def __init__(self, children: Mapping[str, Iterable[str]]) -> None:
         parents: dict[str, list[str]] = {name: [] for name in children}
@@ -346,11 +340,8 @@ class GroupTree:
         self._depth: dict[str, int] = {}
         self._parents = parents
         self._lineages: dict[str, list[str]] = {}
-        try:
-            for name in TopologicalSorter(parents).static_order():
-                self._depth[name] = 1 + max(map(self._depth.__getitem__, parents[name]), default=0)
-        except CycleError as exc:
-            raise GroupCycleError(exc.args[1]) from None
+        for name in TopologicalSorter(parents).static_order():
+            self._depth[name] = 1 + max(map(self._depth.__getitem__, parents[name]), default=0)
 
     def expand(self, groups: list[str]) -> list[str]:
         """Return ``groups`` in their order, each preceded by the groups that contain it."""
