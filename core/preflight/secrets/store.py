@@ -17,7 +17,7 @@ from typing import TypeAlias
 import pyrage
 from msgspec.structs import replace
 
-from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.errors import ConfigError, Problem
 from preflight.project.inventory.loader import find_project
 from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.root import CONFIG_NAME
@@ -108,7 +108,7 @@ class SecretStore:
             entries = config.entries or {}
             if (
                 entries.get(name) == self.vault.entries[name]
-                and self._current_value(name) == original
+                and self.vault.try_read(self.vault.path(name)) == original
             ):
                 self._replace_value(self.vault.path(name), data, encrypted)
                 return name
@@ -134,13 +134,6 @@ class SecretStore:
     def _encrypt_for_project(self, name: str, data: bytes, config: SecretsConfig) -> bytes:
         recipients = config.recipients or self._own_recipients(config)
         return _encrypt_readable({name: data}, recipients, self.vault)[name]
-
-    def _current_value(self, name: str) -> bytes | None:
-        """Decrypt a secret's file again, bypassing the cache. Return ``None`` on failure."""
-        try:
-            return self.vault.decrypt(name, self.vault.path(name).read_bytes())
-        except (OSError, PreflightError):
-            return None
 
     def rekey(
         self, names: Sequence[str], *, recipients: Sequence[str] = (), identity: str = ""
@@ -243,7 +236,7 @@ def _encrypt_readable(
     """Encrypt the values, and raise if the caller's keys could not decrypt them."""
     encrypted = {name: encrypt(data, recipients) for name, data in plaintexts.items()}
     for name, data in encrypted.items():
-        if not vault.can_decrypt(data):
+        if vault.try_decrypt(data) is None:
             own = ", ".join(public_keys(vault.keys(), vault.keys_text))
             raise ConfigError(f"you would lose access to {name!r}: add {own} to the recipients")
     return encrypted

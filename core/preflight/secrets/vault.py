@@ -234,14 +234,6 @@ class Vault:
             raise self._keys
         return self._keys
 
-    def can_decrypt(self, data: bytes) -> bool:
-        """Return whether one of the user's keys decrypts ``data``."""
-        try:
-            pyrage.decrypt(normalize_age(data), self.keys())
-        except pyrage.DecryptError:
-            return False
-        return True
-
     def _variable_value(self, name: str) -> str:
         """Return the value of a secret variable, reading or prompting only once."""
         if name not in self._values:
