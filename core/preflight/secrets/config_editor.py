@@ -6,7 +6,6 @@ accepted only if that value is the sole difference.
 
 from __future__ import annotations
 
-import copy
 import json
 import re
 from collections.abc import Sequence
@@ -15,7 +14,9 @@ from typing import NamedTuple, cast
 import yaml
 
 from preflight.errors import ConfigError, Problem
+from preflight.project.nested import as_dict, as_list
 from preflight.project.parsing.source import parse_source
+from preflight.project.variables import value_at
 
 _BREAK = re.compile(r"\r\n|[\r\n\x85\u2028\u2029]")  # the line breaks of YAML 1.1
 _PLAIN = re.compile(
@@ -42,10 +43,8 @@ def set_in_entry(
     file: str, text: str, path: Sequence[str], index: int, inner: Sequence[str], value: object
 ) -> str:
     """Like :func:`set_value`, for ``inner`` in the mapping at ``index`` of the list at ``path``."""
-    data = entries = parse_source(file, text).data
-    for step in path:
-        entries = cast("dict[str, object]", entries)[step]
-    entries = [*cast("list[object]", entries)]
+    data = parse_source(file, text).data
+    entries = list(as_list(value_at(data, path)))
     entries[index] = _with_value(entries[index], inner, value)
     changed = _Document(text).put([*path, index, *inner], value)
     by_hand = f"set {'.'.join(inner)} to {_flow(value)} in entry {index + 1} of {'.'.join(path)}"
@@ -54,10 +53,8 @@ def set_in_entry(
 
 def append_entry(file: str, text: str, path: Sequence[str], entry: dict[str, object]) -> str:
     """Like :func:`set_value`, but append a mapping to a list, in the style of its last entry."""
-    data = existing = parse_source(file, text).data
-    for step in path:
-        existing = cast("dict[str, object]", existing).get(step) if existing else None
-    expected = _with_value(data, path, [*cast("list[object]", existing or []), entry])
+    data = parse_source(file, text).data
+    expected = _with_value(data, path, [*as_list(value_at(data, path)), entry])
     changed = _Document(text).put(path, _NewEntry(entry))
     return _verified(file, changed, expected, f"add {_flow(entry)} to {'.'.join(path)}")
 
@@ -82,14 +79,11 @@ class _NewEntry(NamedTuple):
 
 
 def _with_value(data: object, path: Sequence[str], value: object) -> object:
-    changed = copy.deepcopy(cast("dict[str, object]", data)) if isinstance(data, dict) else {}
-    level = changed
-    for step in path[:-1]:
-        inner = level.get(step)
-        level[step] = inner if isinstance(inner, dict) else {}
-        level = cast("dict[str, object]", level[step])
-    level[path[-1]] = value
-    return changed
+    """Return a copy of ``data`` with ``value`` at ``path``, creating missing mappings."""
+    if not path:
+        return value
+    fields = as_dict(data)
+    return {**fields, path[0]: _with_value(fields.get(path[0]), path[1:], value)}
 
 
 class _Document:
@@ -132,7 +126,7 @@ class _Document:
     def _add(self, parent: yaml.MappingNode, path: Sequence[str], value: object) -> str:
         """Append a key to a mapping."""
         if parent.flow_style:
-            snippet = f"{_scalar(path[0])}: {_flow(_nested(path[1:], value))}"
+            snippet = f"{_scalar(path[0])}: {_flow(_with_value({}, path[1:], value))}"
             last = parent.value[-1][1] if parent.value else None
             return self._add_inline(parent, last, snippet)
         indent = parent.value[0][0].start_mark.column
@@ -161,13 +155,13 @@ class _Document:
         """Set the value of a key that is null."""
         start, length = self._offset(inner.start_mark), len(str(inner.value))
         if length or parent.flow_style or not path:
-            snippet = _flow(_nested(path, value))
+            snippet = _flow(_with_value({}, path, value))
             start = start if length else self._offset(key.end_mark) + 1
             return self._splice(start, length, snippet if length else f" {snippet}")
         line = self._next_line(self._offset(key.end_mark))
         return self._insert(line, _block(path, value), parent.value[0][0].start_mark.column + 2)
 
-    def _replace(self, node: yaml.ScalarNode, value: object) -> str:
+    def _replace(self, node: yaml.Node, value: object) -> str:
         start = self._offset(node.start_mark)
         return self._splice(start, self._offset(node.end_mark) - start, _flow(value))
 
@@ -184,8 +178,7 @@ class _Document:
         existing = [item.value for item in node.value]
         added = [item for item in values if item not in existing]
         if node.flow_style:
-            start = self._offset(node.start_mark)
-            return self._splice(start, self._offset(node.end_mark) - start, _flow(values))
+            return self._replace(node, values)
         lines = [f"- {_scalar(item)}" for item in added]
         indent = node.start_mark.column
         text = self._insert(self._end_of_block(node), lines, indent)
@@ -239,12 +232,6 @@ def _block(path: Sequence[str], value: object) -> list[str]:
         return lines + ["  " * len(path) + line for line in value.lines()]
     lines[-1] += f" {_flow(value)}"
     return lines
-
-
-def _nested(path: Sequence[str], value: object) -> object:
-    for step in reversed(path):
-        value = {step: value}
-    return value
 
 
 def _flow(value: object) -> str:
