@@ -5,12 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-import yaml
-
 from preflight.advice import Advice
 from preflight.modules import BUILTINS
 from preflight.project.inventory.hosts import PROCESSORS, Host
-from preflight.project.nested import KeyPath, as_dict, texts_in
+from preflight.project.nested import as_dict, texts_in
 from preflight.project.parsing.source import PLAIN, Source
 from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.parsing.text_file import BACKSLASH_HINT
@@ -216,18 +214,12 @@ def misread_values(source: Source) -> Iterator[NamedWarning]:
 
     These are ``#ff0000`` (a comment) and text in curly quotes.
     """
-    pending: list[tuple[yaml.Node | None, KeyPath]] = [(source.root, ())]
-    while pending:
-        node, path = pending.pop()
-        if isinstance(node, yaml.MappingNode):
-            pending += [(value, (*path, key.value)) for key, value in node.value]
-        elif isinstance(node, yaml.SequenceNode):
-            pending += [(value, (*path, index)) for index, value in enumerate(node.value)]
-        elif node is not None and _CURLY_QUOTED.fullmatch(node.value) and node.tag == PLAIN:
+    for node, path in source.scalars():
+        if _CURLY_QUOTED.fullmatch(node.value) and node.tag == PLAIN:
             yield Warn.MISREAD_VALUE.about(
                 source.problem("curly quotes become part of the value: use straight quotes", path)
             )
-        elif isinstance(node, yaml.ScalarNode) and not node.value:
+        elif not node.value:
             problem = source.problem("", path)
             if problem.message:
                 yield Warn.MISREAD_VALUE.about(problem)
