@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import cast
 
 from preflight.project.templating.ansible_names import (
     ALL_FACTS,
@@ -14,7 +13,7 @@ from preflight.project.templating.ansible_names import (
     PREFIX,
     has_own_hint,
 )
-from preflight.project.templating.lazy import LazyMap
+from preflight.project.templating.lazy import LazyMap, with_path
 from preflight.project.templating.results import Unavailable
 from preflight.project.templating.scope import Scope, TargetNames
 from preflight.project.templating.values import Missing
@@ -39,7 +38,7 @@ class WithAnsibleNames(Mapping[str, object]):
             return _Facts(self._scope.ansible_facts, f"vars.{ALL_FACTS}")
         if NAMES[key].of_host:
             return self._of_host(key)
-        return _fact(self._scope.ansible_facts, key.removeprefix(PREFIX), f"vars.{key}")
+        return with_path(self._scope.ansible_facts[key.removeprefix(PREFIX)], f"vars.{key}")
 
     def __contains__(self, key: object) -> bool:
         if key in self._own or key == ALL_FACTS:
@@ -86,7 +85,7 @@ class _Facts(LazyMap):
     def __getitem__(self, key: str) -> object:
         if key not in self:
             raise KeyError(key)
-        return _fact(self._data, key, f"{self.path}.{key}")
+        return with_path(self._data[key], f"{self.path}.{key}")
 
     def __contains__(self, key: object) -> bool:
         return key in FACTS and _is_known(self._data, str(key))
@@ -120,8 +119,3 @@ def _missing(facts: Mapping[str, object], key: str, path: str, candidates: list[
         cause = f"{PREFIX}{key} {value.explanation}: {NAMES[PREFIX + key].hint}"
         return Missing(path=path, cause=cause)
     return Missing(path=path, candidates=candidates)
-
-
-def _fact(facts: Mapping[str, object], key: str, path: str) -> object:
-    value = facts[key]
-    return LazyMap(cast("dict[str, object]", value), path) if isinstance(value, dict) else value

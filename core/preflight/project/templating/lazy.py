@@ -81,8 +81,7 @@ class LazyMap(Mapping[str, object]):
             if self._resolver is not None:
                 self._cache[key] = self._resolver.resolve(raw, path)
             else:
-                is_map = isinstance(raw, dict)
-                self._cache[key] = LazyMap(cast("dict[str, object]", raw), path) if is_map else raw
+                self._cache[key] = with_path(raw, path)
         return self._cache[key]
 
     def __iter__(self) -> Iterator[str]:
@@ -100,6 +99,11 @@ class LazyMap(Mapping[str, object]):
     def __repr__(self) -> str:
         """Return JSON, which ``~`` and string filters use as the map's text."""
         return str(as_text(self))
+
+
+def with_path(value: object, path: str) -> object:
+    """Wrap a map of plain data, so that failed lookups report their path."""
+    return LazyMap(cast("dict[str, object]", value), path) if isinstance(value, dict) else value
 
 
 class RoutedVars(Mapping[str, object]):

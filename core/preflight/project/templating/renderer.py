@@ -23,6 +23,7 @@ from preflight.project.templating.lazy import (
     RoutedVars,
     VarResolver,
     WithFallback,
+    with_path,
 )
 from preflight.project.templating.like_ansible import concat, with_final_newlines
 from preflight.project.templating.limits import BUDGET, Budget, bounded, check_length
@@ -204,12 +205,7 @@ def _outer_scopes(scope: Scope) -> Iterator[Scope]:
 
 def item_names(item: Names) -> dict[str, object]:
     """Wrap loop variables so that failed lookups report their path."""
-    return {
-        name: LazyMap(cast("Names", entry), f"for_each.{name}")
-        if isinstance(entry, dict)
-        else entry
-        for name, entry in item.items()
-    }
+    return {name: with_path(entry, f"for_each.{name}") for name, entry in item.items()}
 
 
 def compile_value(value: object, loop_names: tuple[str, ...]) -> Evaluator:
