@@ -11,12 +11,12 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.actions import BUILTIN_PREFIX
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
+from preflight.project.playbook.ansible import is_off
 from preflight.project.playbook.model import Playbook
 from preflight.warnings import NamedWarning, Warn
 
 _PREFIXES = ("ansible_become", "ansible_sudo")
 _PASSWORDS = ("ansible_become_pass", "ansible_sudo_pass")
-_OFF = ("false", "no", "off", "0")
 
 
 def is_become_variable(name: str) -> bool:
@@ -53,5 +53,5 @@ def _advice(name: str, value: object, playbook: Playbook, plans: Sequence[Target
     if name.endswith("_user") and value != "root":
         is_set = any(become.get("user") for become in own)
         return "" if is_set else "set become with that user in the playbook"
-    is_set = playbook.has_become or own or str(value).lower() in _OFF
+    is_set = playbook.has_become or own or is_off(value)
     return "" if is_set else "set become in the playbook"

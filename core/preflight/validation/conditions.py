@@ -89,10 +89,7 @@ def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
 
 @lru_cache(maxsize=4096)
 def _operands(condition: str, names: tuple[str, ...]) -> tuple[nodes.Node, ...]:
-    try:
-        return tuple(operands(parse(condition, condition=True, names=names)))
-    except PreflightError:  # reported as an error
-        return ()
+    return tuple(operands(_tree(Text(condition, names, condition=True))))
 
 
 def _whole_result(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator[str]:

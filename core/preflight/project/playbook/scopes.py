@@ -28,10 +28,9 @@ class Scopes:
 
     def of(self, task: TaskSpec | Action) -> Scope:
         """Return the scope of a task, or the calling scope of an action."""
-        if isinstance(task, TaskSpec) and task.reads:
+        if isinstance(task, TaskSpec):
             return self._with_results(task, task.action)
-        action = task.action if isinstance(task, TaskSpec) else task.outer
-        return self._root if action is None else self.within(action)
+        return self._root if task.outer is None else self.within(task.outer)
 
     def within(self, action: Action) -> Scope:
         """Return the scope inside an action."""

@@ -123,8 +123,7 @@ class PlaybookTargets:
                     self.problems += [file.problem(item.message) for item in exc.problems]
             return hosts
 
-        names = [name.strip() for entry in file.targets for name in entry.split(",")]
-        selection = parse_selection(self._project, [name for name in names if name])
+        selection = parse_selection(self._project, split_selectors(file.targets))
         included, excluded = hosts_of(selection.included), hosts_of(selection.excluded)
         return {name: host for name, host in included.items() if name not in excluded}
 
