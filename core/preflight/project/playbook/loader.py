@@ -104,7 +104,7 @@ class _Loader:
 
     def playbook(self, path: Path) -> Playbook:
         source = read_source(path)
-        document: object = {} if source.data is None else source.data
+        document = source.data
         if isinstance(document, list):
             message = "a playbook must be a map, got a list: indent the list under 'tasks:'"
             if has_plays(source.data):
@@ -182,12 +182,7 @@ class _Loader:
         become_start = len(self._become)
         self._import_stack[real_path] = source.file
         reader = StepReader(source, self._builtins)
-        reader.report(
-            (),
-            file_violations(
-                {} if source.data is None else source.data, RawPlaybook, self._builtins
-            ),
-        )
+        reader.report((), file_violations(source.data, RawPlaybook, self._builtins))
         document = as_dict(source.data)
         steps = [
             step
@@ -328,9 +323,7 @@ class _Loader:
 
     def _action(self, source: Source) -> ActionFile:
         reader = StepReader(source, self._builtins)
-        errors = file_violations(
-            {} if source.data is None else source.data, RawAction, self._builtins
-        )
+        errors = file_violations(source.data, RawAction, self._builtins)
         reader.report((), errors)
         document = as_dict(source.data)
         become = reader.become(

@@ -146,7 +146,7 @@ def split_names(value: object) -> list[str]:
 
 def file_violations(document: object, kind: type, builtins: Builtins) -> list[Violation]:
     """Validate the top level of a playbook or action file against ``kind``."""
-    errors = violations(document, kind, templates=False)
+    errors = violations({} if document is None else document, kind, templates=False)
     hints = _ACTION_KEY_HINTS if kind is RawAction else _KEY_HINTS
     return _with_hints(errors, {**_ansible_hints(errors, as_dict(document), builtins), **hints})
 
