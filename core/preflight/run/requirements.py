@@ -12,8 +12,8 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition, render
-from preflight.run.inputs.loop_items import LoopItems, first_args
+from preflight.project.templating.template import render
+from preflight.run.inputs.task_items import TaskItems
 
 _ROOT = ("root", "0")
 
@@ -97,11 +97,8 @@ class RequirementChecker:
         if (predicate := requirements.needs_elevation) is None:
             return False
         try:
-            scope = self._scopes.of(spec)
-            if spec.for_each is None:
-                return predicate(spec.module, first_args(spec, scope))
-            items = LoopItems(spec, scope)
-            selected = filter(items.is_enabled, range(len(items)))
+            items = TaskItems(spec, self._scopes.of(spec))
+            selected = filter(items.is_enabled, items.indexes)
             return any(predicate(spec.module, items.args(index)) for index in selected)
         except PreflightError:
             return predicate(spec.module, spec.params)
@@ -115,12 +112,7 @@ class RequirementChecker:
 
     def _will_run(self, spec: TaskSpec) -> bool:
         try:
-            scope = self._scopes.of(spec)
-            if not self._scopes.actions_enabled(spec):
-                return False
-            if spec.for_each is None:
-                return evaluate_condition(spec.when, scope)
-            items = LoopItems(spec, scope)
-            return any(map(items.is_enabled, range(len(items))))
+            items = TaskItems(spec, self._scopes.of(spec))
+            return self._scopes.is_enabled(spec) and any(map(items.is_enabled, items.indexes))
         except PreflightError:
             return True

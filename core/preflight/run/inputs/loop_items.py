@@ -91,14 +91,3 @@ def _render_list(spec: TaskSpec, scope: Scope) -> list[object]:
         message = f"for_each must be a list, got {actual}"
         raise PreflightError(Reason.INVALID_PARAMS, message)
     return cast("list[object]", items)
-
-
-def first_args(spec: TaskSpec, scope: Scope) -> dict[str, object]:
-    """Render a task's params, for the first item if it loops. Raises ``PreflightError``."""
-    if spec.for_each is None:
-        return cast("dict[str, object]", render(spec.params, scope))
-    items = loop_values(spec, scope)
-    if not items:
-        return {"for_each": items}
-    item_scope = msgspec.structs.replace(scope, item={spec.loop_var: items[0], "index": 0})
-    return {**cast("dict[str, object]", render(spec.params, item_scope)), "for_each": items}
