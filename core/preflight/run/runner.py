@@ -166,13 +166,14 @@ class Runner:
             is_admitted = self._rollout is None or await self._rollout.admit(name, "connect")
             request = self._context.control.request_for(name)
             if request is not None or not is_admitted:
-                self._statuses[name] = run.not_started(request)
+                self._statuses[name] = run.report.not_started(request)
                 return self._statuses[name]
             try:
                 status = await run.run(slot, self._barriers, self._rollout)
             except Exception as exc:  # an internal error must not stop other targets
                 self._crashed = True
-                status = run.crashed(f"{type(exc).__name__}: {exc}")
+                message = f"internal error: {type(exc).__name__}: {exc}"
+                status = run.report.finished("failed", message=message)
                 self._context.emit(
                     Diagnostic(
                         target=name,
@@ -190,7 +191,7 @@ class Runner:
         counts = self._counts()
         # A difference from the review has one exit code, whenever it appears.
         statuses = {
-            "refused" if self._runs[name].has_unreviewed_change else status
+            "refused" if self._runs[name].report.has_unreviewed_change else status
             for name, status in self._statuses.items()
         }
         halt = self._rollout.halt if self._rollout else None
@@ -260,7 +261,7 @@ class Runner:
             EXIT_CANCELLED: "cancelled",
         }
         counts = Counter(self._statuses.values())
-        endings = Counter(run.ending for run in self._runs.values())
+        endings = Counter(run.report.ending for run in self._runs.values())
         self._context.emit(
             RunFinished(
                 status="crashed" if code == EXIT_BUG else statuses.get(code, "failed"),
@@ -274,6 +275,6 @@ class Runner:
                 left_alone=endings["left_alone"],
                 unhealthy=endings["unhealthy"],
                 no_login=endings["no_login"],
-                has_edits=any(run.has_edits for run in self._runs.values()),
+                has_edits=any(run.report.has_edits for run in self._runs.values()),
             )
         )

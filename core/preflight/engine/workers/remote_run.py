@@ -64,10 +64,6 @@ class RemoteTargetRun(TargetRun):
         self._health_done: asyncio.Event | None = None  # of the latest check_health
 
     @property
-    def name(self) -> str:
-        return self._name
-
-    @property
     def counts(self) -> Counts:
         """The number of tasks per status, as counted by the worker if it finished."""
         return super().counts if self._final_event is None else self._final_event.counts
@@ -76,8 +72,8 @@ class RemoteTargetRun(TargetRun):
         """Run the target in a worker, serve its requests, and return its status."""
         send = self._assign(self)
         if send is None:
-            return self._report.finished("failed", message="no worker is left to run this target")
-        send(Begin(target=self._name))
+            return self.report.finished("failed", message="no worker is left to run this target")
+        send(Begin(target=self.name))
         unanswered: dict[int, asyncio.Task[None]] = {}  # by the id of the call
 
         async def reply(call: Call) -> None:
@@ -90,9 +86,9 @@ class RemoteTargetRun(TargetRun):
                     case "release":
                         slot.release()
                     case "arrive":
-                        barriers.arrive(self._name, call.task)
+                        barriers.arrive(self.name, call.task)
                     case "end_turn":
-                        barriers.end_turn(self._name, call.task)
+                        barriers.end_turn(self.name, call.task)
                     case "withdraw":
                         if task := unanswered.pop(call.id, None):
                             task.cancel()
@@ -105,14 +101,14 @@ class RemoteTargetRun(TargetRun):
         return self._final_event.status if self._final_event is not None else "failed"
 
     async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None:
-        if not self._plan.health or self._context.control.request_for(self._name) is not None:
+        if not self._plan.health or self._context.control.request_for(self.name) is not None:
             return None
         send = self._assign(self)
         if send is None:
-            return self._report.health_unknown("soak", "no worker is left to run its health checks")
+            return self.report.health_unknown("soak", "no worker is left to run its health checks")
         earlier = self.health.get("soak")
         self._health_done, self._crash = asyncio.Event(), None
-        send(CheckHealth(target=self._name, retries_connection=retries_connection))
+        send(CheckHealth(target=self.name, retries_connection=retries_connection))
         await self._health_done.wait()
         if self._crash is not None:
             raise self._crash
@@ -130,34 +126,34 @@ class RemoteTargetRun(TargetRun):
         state = self._context.state
         match call.method:
             case "admit" if gate:
-                return await gate.admit(self._name, call.stage)
+                return await gate.admit(self.name, call.stage)
             case "report" if gate and call.first_check:
-                return await gate.report(self._name, call.first_check)
+                return await gate.report(self.name, call.first_check)
             case "begin" if gate:
-                return await gate.begin(self._name, call.sources)
+                return await gate.begin(self.name, call.sources)
             case "ask" if gate and call.change:
-                return await gate.ask(self._name, call.change, call.sources)
+                return await gate.ask(self.name, call.change, call.sources)
             case "acquire":
                 return await slot.reacquire()
             case "wait":
                 return await barriers.wait(call.task)
             case "take_turn":
-                return await barriers.take_turn(self._name, call.task, call.limit)
+                return await barriers.take_turn(self.name, call.task, call.limit)
             case "before_change" if state and call.task in self._running:  # else it was cancelled
                 self._allowed_to_change.add(call.task)
-                return await state.before_change(self._name, call.task, call.items, call.paths)
+                return await state.before_change(self.name, call.task, call.items, call.paths)
             case "before_check" if state:
-                return await state.before_check(self._name, call.task, call.items, call.paths)
+                return await state.before_check(self.name, call.task, call.items, call.paths)
             case "due_items" if state:
-                return await state.due_items(self._name, call.task)
+                return await state.due_items(self.name, call.task)
             case "found_done" if state:
-                return await state.found_done(self._name, call.task, call.items)
+                return await state.found_done(self.name, call.task, call.items)
             case "adopt" if state:
-                return await state.adopt(self._name, call.task, call.noted)
+                return await state.adopt(self.name, call.task, call.noted)
             case "triggers" if state:
-                return await state.triggers(self._name)
+                return await state.triggers(self.name)
             case "unfinished" if state:
-                return await state.unfinished(self._name)
+                return await state.unfinished(self.name)
             case _:
                 return None
 
@@ -174,13 +170,12 @@ class RemoteTargetRun(TargetRun):
             case TaskFinished():
                 self._running.pop(event.task, None)
                 self._ended.add(event.task)
-                self._report.outcomes.record(event.task, event.status, name=event.name)
+                self.report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
             case TargetFinished():
                 self._final_event = event
-                self._report.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
-                self._report.note_end(event)
+                self.report.note_end(event)
                 self._calls.put_nowait(None)
             case _:
                 pass
@@ -198,7 +193,7 @@ class RemoteTargetRun(TargetRun):
         A worker that is cut off goes on for a while, so it may apply tasks that it never reports.
         """
         if self._health_done is not None:
-            self._report.health_unknown("soak", f"lost the worker ({exit_reason})")
+            self.report.health_unknown("soak", f"lost the worker ({exit_reason})")
             self.end_health_check()
             return
         state = self._context.state
@@ -223,7 +218,7 @@ class RemoteTargetRun(TargetRun):
                 "the change may or may not have been made" if is_unknown else "nothing was changed"
             )
             event = TaskFinished(
-                target=self._name,
+                target=self.name,
                 task=spec.key,
                 status="failed",
                 name=started.name if started else self._names.get(spec.key, spec.name),
@@ -234,5 +229,5 @@ class RemoteTargetRun(TargetRun):
             )
             self.handle_event(event)
             self._context.emit(event)
-        self._report.finished("failed", message=f"lost the worker ({exit_reason})")
+        self.report.finished("failed", message=f"lost the worker ({exit_reason})")
         self._calls.put_nowait(None)

@@ -10,7 +10,6 @@ from preflight.events import (
     Diagnostic,
     HealthChecked,
     HealthPhase,
-    LastChange,
     NotedHalts,
     PlannedAction,
     PlannedTask,
@@ -52,9 +51,11 @@ class TargetReport:
         """A warning that is set to ``error``, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
         self.has_unreviewed_change = False
+        """Whether the target was refused, or failed, only because it differs from the review."""
         self.ending = ""
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
-        self.last_change: LastChange | None = None  # once it has finished
+        self.has_edits = False
+        """Whether the target has stored this run as one with uncommitted edits."""
 
     def started(self) -> None:
         plan, context = self._plan, self._context
@@ -118,7 +119,6 @@ class TargetReport:
         status, health = self.outcomes.status, self.health.get("after")
         is_unhealthy_or_unknown = health is not None and health.verdict in ("unhealthy", "unknown")
         if self.outcomes.fails_only_for_review and not is_unhealthy_or_unknown:
-            self.has_unreviewed_change = True
             return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
         if status == "ok" and (error := self._context.warning_gate.remaining_error(self._name)):
             return self.failed(error)
@@ -206,7 +206,6 @@ class TargetReport:
             return self.unreachable(TargetOfflineError(violations[0].message))
         self._context.emit(PlanRefused(target=self._name, violations=violations))
         if violations[0].reason == Reason.NOT_AS_REVIEWED:
-            self.has_unreviewed_change = True
             message = "it differs from the review, so nothing was changed"
             return self.finished("refused", reason=Reason.NOT_AS_REVIEWED, message=message)
         if self._plan.tasks:  # else the violation names a task of the retried run
@@ -266,7 +265,8 @@ class TargetReport:
         return status
 
     def note_end(self, event: TargetFinished) -> None:
-        self.last_change = event.last_change
+        self.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
+        self.has_edits = bool(event.last_change and event.last_change.has_edits)
         own = "unhealthy" if event.reason == Reason.UNHEALTHY else event.no_contact
         self.ending = "left_alone" if was_left_alone(event) else own
 

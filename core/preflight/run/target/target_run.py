@@ -18,7 +18,7 @@ from typing import cast
 
 from msgspec.structs import asdict, replace
 
-from preflight.control import CancelRequest, Stopped
+from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase
 from preflight.events.types import UNREACHABLE
@@ -65,30 +65,15 @@ class TargetRun:
     def __init__(self, plan: TargetPlan, context: RunContext) -> None:
         self._plan = plan
         self._context = context
-        self._name = plan.host.name
-        self._report = TargetReport(plan, context)
-        self.health = self._report.health
-        self._note = NoteKeeper(context.notes, self._report.warn)
+        self.name = plan.host.name
+        self.report = TargetReport(plan, context)
+        self.health = self.report.health
+        self._note = NoteKeeper(context.notes, self.report.warn)
         self._turn: Turn | None = None  # in a rollout
 
     @property
     def counts(self) -> Counts:
-        return self._report.outcomes.counts
-
-    @property
-    def has_unreviewed_change(self) -> bool:
-        """Whether the target was refused, or failed, only because it differs from the review."""
-        return self._report.has_unreviewed_change
-
-    @property
-    def ending(self) -> str:
-        """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
-        return self._report.ending
-
-    @property
-    def has_edits(self) -> bool:
-        """Whether the target has stored this run as one with uncommitted edits."""
-        return bool(self._report.last_change and self._report.last_change.has_edits)
+        return self.report.outcomes.counts
 
     async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the plan and return ok, failed, unreachable, refused or cancelled.
@@ -96,7 +81,7 @@ class TargetRun:
         The caller holds ``slot``. Cancel only through the run's control, so that the remaining
         tasks are reported.
         """
-        self._report.started()
+        self.report.started()
         if gate is not None and self._plan.in_waves:
             self._turn = Turn(self._plan, gate, slot, barriers, self._note)
         async with self._context.connection_scope(self._plan):
@@ -105,17 +90,17 @@ class TargetRun:
         while self._turn and await self._unless_cancelled(self._turn.wait):
             if ending := await self._visit(slot, barriers, is_first=False):
                 return ending()
-        return self.not_started(self._context.control.request_for(self._name))
+        return self.report.not_started(self._context.control.request_for(self.name))
 
     async def _visit(self, slot: Slot, barriers: BarrierGroup, *, is_first: bool) -> Ending | None:
         """Connect, take the steps and disconnect. Return ``None`` if a rollout holds it back."""
-        run, report = self._context, self._report
+        run, report = self._context, self.report
         async with AsyncExitStack() as connection:
             try:
                 target = self._note.attach(run.make_target(self._plan.host))
                 connection.push_async_callback(target.__aexit__, None, None, None)
                 connection.callback(report.emit_notices, target)
-                async with run.control.scope(self._name):
+                async with run.control.scope(self.name):
                     deadline = report.start + run.wait_for_targets_s
                     await connect_when_online(target, slot, deadline, run.emit, self._admit)
                     self._note.open(target)
@@ -131,7 +116,7 @@ class TargetRun:
     async def _take_steps(
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
     ) -> Ending | None:
-        plan, report, turn = self._plan, self._report, self._turn
+        plan, report, turn = self._plan, self.report, self._turn
         if refusal := await self._refusal(context):
             return refusal
 
@@ -165,7 +150,7 @@ class TargetRun:
         earlier = self._note.earlier_rollouts
         await self._run_pass(tasks)
         if earlier != EarlierRollouts() and not turn:
-            report.noted_halts = noted_halts(self._name, earlier, tasks.outcomes.changed)
+            report.noted_halts = noted_halts(self.name, earlier, tasks.outcomes.changed)
         if report.objection and (self.counts.changed or self.counts.failed):
             return report.objected
         await self._settle_notes(context)
@@ -179,16 +164,16 @@ class TargetRun:
 
     async def _refusal(self, context: TargetContext) -> Ending | None:
         """Refuse a target that cannot run the tasks, continue a retry, or run the health checks."""
-        if error := context.warning_gate.target_error(self._name):
-            return partial(self._report.failed, error)
+        if error := context.warning_gate.target_error(self.name):
+            return partial(self.report.failed, error)
         violations = context.requirements.violations(self._plan)
         if violations := violations or await obstacles_to_retry(self._plan, context):
             if context.dry_run:  # the verdict does not depend on the tasks
                 await self._evaluate_health(context, "after")
-            return partial(self._report.refused, violations)
+            return partial(self.report.refused, violations)
         if difference := await health_difference(self._plan, context):
             reason, message = Reason.NOT_AS_REVIEWED, f"nothing was changed, because {difference}"
-            return partial(self._report.finished, "refused", reason=reason, message=message)
+            return partial(self.report.finished, "refused", reason=reason, message=message)
         return None
 
     async def _stops_for_halt(self, context: TargetContext) -> bool:
@@ -201,26 +186,26 @@ class TargetRun:
             return False
         check = SilentPass(self._plan, context)
         await check.run()
-        if names := noted_halts(self._name, earlier, check.outcomes.changed).broken_at:
-            self._report.objection = without_waves(names)
+        if names := noted_halts(self.name, earlier, check.outcomes.changed).broken_at:
+            self.report.objection = without_waves(names)
         return bool(names)
 
     async def _run_pass(self, tasks: TaskPass) -> None:
-        self._report.outcomes = tasks.outcomes  # they also count after an internal error
+        self.report.outcomes = tasks.outcomes  # they also count after an internal error
         await tasks.run()
 
     async def _announce_change(self, target: Target) -> None:
-        statuses = self._report.outcomes.statuses
-        await self._report.change_tracker.after_tasks(target, statuses)
+        statuses = self.report.outcomes.statuses
+        await self.report.change_tracker.after_tasks(target, statuses)
         await announce_change(target, self._plan.tasks, statuses)
 
     async def _settle_notes(self, context: TargetContext) -> None:
-        tracker = self._report.change_tracker
+        tracker = self.report.change_tracker
         if tracker.overrules_note and not (context.dry_run or self.counts.failed):
             await self._unless_cancelled(partial(tracker.overrule_note, context.target))
         if self._context.state and self._note.may_write:
-            left = await self._context.state.triggers(self._name)
-            statuses = self._report.outcomes.statuses
+            left = await self._context.state.triggers(self.name)
+            statuses = self.report.outcomes.statuses
             await self._unless_cancelled(partial(self._note.settle, left, statuses))
 
     async def _check_first(
@@ -230,12 +215,12 @@ class TargetRun:
         await first.run()
         if first.is_up_to_date and (turn is None or await turn.may_finish()):
             first.publish()
-            self._report.outcomes = first.outcomes
+            self.report.outcomes = first.outcomes
             await self._settle_notes(context)
             await self._evaluate_health(context, "after")
-            return self._report.completed
-        if turn is None or (self._report.objection and not first.is_up_to_date):
-            return self._report.objected
+            return self.report.completed
+        if turn is None or (self.report.objection and not first.is_up_to_date):
+            return self.report.objected
         health = await self._evaluate_health(context, "before")
         await turn.queue(first.context, first.outcomes.statuses, health)
         return None
@@ -245,7 +230,7 @@ class TargetRun:
 
     async def _unless_cancelled(self, step: Callable[[], Awaitable[bool | None]]) -> bool:
         with suppress(Stopped):
-            async with self._context.control.scope(self._name):
+            async with self._context.control.scope(self.name):
                 return bool(await step())
         return False
 
@@ -261,7 +246,7 @@ class TargetRun:
         try:
             target = self._note.attach(self._context.make_target(self._plan.host))
             try:
-                async with self._context.control.scope(self._name):
+                async with self._context.control.scope(self.name):
                     await _connect(target, retries)
                     self._note.open(target)
                     scope = await self._build_scope(target)
@@ -272,9 +257,9 @@ class TargetRun:
         except Stopped:
             return None
         except TargetOfflineError as exc:
-            return self._report.health_unknown("soak", UNREACHABLE + exc.message)
+            return self.report.health_unknown("soak", UNREACHABLE + exc.message)
         except PreflightError as exc:
-            return self._report.health_unknown("soak", f"cannot connect: {exc.message}")
+            return self.report.health_unknown("soak", f"cannot connect: {exc.message}")
 
     async def _evaluate_health(
         self, context: TargetContext, phase: HealthPhase, *, has_new_facts: bool = False
@@ -282,32 +267,32 @@ class TargetRun:
         if not self._plan.health:
             return None
         try:
-            async with context.control.scope(self._name):
+            async with context.control.scope(self.name):
                 if has_new_facts:
                     context = replace(context, scope=await self._build_scope(context.target))
         except Stopped:
             return None
         except PreflightError as exc:
-            return self._report.health_unknown(phase, exc.message)
+            return self.report.health_unknown(phase, exc.message)
         if difference := await health_difference(self._plan, context):
-            return self._report.health_unknown(phase, difference)
+            return self.report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
         with suppress(Stopped):
-            async with context.control.scope(self._name):
+            async with context.control.scope(self.name):
                 health = health and await self._note.note_health(health, self.health)
-        return health and self._report.report_health(health)
+        return health and self.report.report_health(health)
 
     @asynccontextmanager
     async def _target_context(self, target: Target, scope: Scope) -> AsyncGenerator[TargetContext]:
-        async with self._context.open_modules(self._name, scope) as modules:
+        async with self._context.open_modules(self.name, scope) as modules:
             yield TargetContext(
                 **asdict(self._context),
                 host=self._plan.host,
                 tasks=self._plan.tasks,
                 target=target,
                 note=self._note,
-                change_tracker=self._report.change_tracker,
+                change_tracker=self.report.change_tracker,
                 modules=modules,
                 scope=scope,
                 requirements=RequirementChecker(
@@ -320,7 +305,7 @@ class TargetRun:
         host = self._plan.host
         facts: dict[str, object] = {}
         if self._plan.needs_facts:
-            facts = await collect_facts(target, self._plan.own_facts, self._report.warn)
+            facts = await collect_facts(target, self._plan.own_facts, self.report.warn)
         wanted = wanted_facts(self._plan, self._context.playbook)
         secrets = DerivedSecrets(self._context.secret, self._context.hide)
         return Scope(
@@ -332,13 +317,6 @@ class TargetRun:
             secret=secrets.find,
             on_derived=secrets.mask_derived,
         )
-
-    def not_started(self, request: CancelRequest | None) -> str:
-        return self._report.not_started(request)
-
-    def crashed(self, detail: str) -> str:
-        """Report a target that was stopped by an internal error."""
-        return self._report.finished("failed", message=f"internal error: {detail}")
 
 
 async def _connect(target: Target, retries: int) -> None:
