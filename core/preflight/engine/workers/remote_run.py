@@ -56,7 +56,6 @@ class RemoteTargetRun(TargetRun):
         self._assign = assign
         self._calls: asyncio.Queue[Call | None] = asyncio.Queue()
         self._running: dict[str, TaskStarted] = {}
-        self._ended: set[str] = set()
         self._allowed_to_change: set[str] = set()
         self._names: dict[str, str] = {}
         self._final_event: TargetFinished | None = None
@@ -169,7 +168,6 @@ class RemoteTargetRun(TargetRun):
                 self._running[event.task] = event
             case TaskFinished():
                 self._running.pop(event.task, None)
-                self._ended.add(event.task)
                 self.report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
@@ -199,7 +197,7 @@ class RemoteTargetRun(TargetRun):
         state = self._context.state
         # A tracked task asks this process before it changes anything.
         tracked = state.tracked_tasks if state else ()
-        excluded = {*self._ended, *self._plan.skipped_by_tag, *tracked}
+        excluded = {*self.report.outcomes.statuses, *self._plan.skipped_by_tag, *tracked}
         went_on = is_cut_off and not self._context.dry_run
         for index, spec in enumerate(self._plan.tasks):
             started = self._running.get(spec.key)

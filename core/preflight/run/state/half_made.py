@@ -31,12 +31,8 @@ class HalfMadePaths:
     """
 
     def __init__(self, guard_paths: Mapping[str, str], is_alive: Callable[[str], bool]) -> None:
-        self._guard_paths = guard_paths
+        self.guard_paths = guard_paths
         self._is_alive = is_alive
-
-    def guards(self, task: str) -> bool:
-        """Return whether the task has a guard path."""
-        return task in self._guard_paths
 
     def load(
         self, progress: TargetProgress, state: PlaybookState, others: Iterable[OtherState]
@@ -55,9 +51,9 @@ class HalfMadePaths:
         usable = {
             key: partial
             for key, partial in marks
-            if key in self._guard_paths
+            if key in self.guard_paths
             and not self._is_alive(partial.owner)
-            and (partial.incomplete_paths is not None or partial.creates == self._guard_paths[key])
+            and (partial.incomplete_paths is not None or partial.creates == self.guard_paths[key])
         }
         for key, partial in usable.items():
             progress.inherited.setdefault(key, []).append(partial)
@@ -84,7 +80,7 @@ class HalfMadePaths:
         """Return what is stored about the paths of a task."""
         paths = progress.half_made.get(task, Backlog())
         return PartialApply(
-            creates=self._guard_paths[task],
+            creates=self.guard_paths[task],
             finished_items=list(paths.done_indexes),
             owner=owner,
             incomplete_paths=paths.remaining(),

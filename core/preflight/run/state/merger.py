@@ -167,7 +167,7 @@ class StateMerger:
         in_progress = {
             key: partial
             for key, partial in stored.in_progress.items()
-            if self._half_made.guards(key)
+            if key in self._half_made.guard_paths
             and partial.owner != self._owner
             and not (key in progress.results and partial in progress.inherited.get(key, ()))
         }

@@ -101,8 +101,7 @@ class StateRecorder:
     ) -> None:
         self._tasks = {task.key: task for task in tasks}
         self._handlers = Handlers(tasks, digests)
-        self._guarded_tasks = frozenset(guard_paths)
-        self.tracked_tasks = self._guarded_tasks.union(self._handlers.by_cause)
+        self.tracked_tasks = frozenset(guard_paths).union(self._handlers.by_cause)
         path_digests = {key: digests.of_value(guard.path) for key, guard in guard_paths.items()}
         self._half_made = HalfMadePaths(path_digests, self._is_alive)
         self._files = StateMerger(
@@ -184,7 +183,7 @@ class StateRecorder:
         except ConfigError:  # reported when the state is saved
             return UnfinishedWork()
         lost = {key: task.lost_commands for key, task in state.tasks.items() if task.lost_commands}
-        if not self._guarded_tasks:
+        if not self._half_made.guard_paths:
             return UnfinishedWork(lost_commands=lost)
         others = self._files.other_states(target)
         half_applied = self._half_made.load(self._progress[target], state, others)
@@ -221,9 +220,9 @@ class StateRecorder:
             key for key in renewed if key not in progress.due or task in self._tasks[key].reads
         }
         progress.triggers.update({(handler, task) for handler in handlers})
-        if task in self._guarded_tasks:
+        if task in self._half_made.guard_paths:
             progress.in_progress.add(task)
-        if not handlers and task not in self._guarded_tasks:
+        if not handlers and task not in self._half_made.guard_paths:
             return ""
         outcome = await asyncio.to_thread(self._write, target, progress)
         self._warn(target, progress, outcome)
@@ -350,7 +349,7 @@ class StateRecorder:
         self, event: TaskFinished, progress: TargetProgress
     ) -> PartialApply | None:
         """Return the paths that a finished task leaves half made, if there are any."""
-        if event.task in self._guarded_tasks and self._tasks[event.task].for_each is None:
+        if event.task in self._half_made.guard_paths and self._tasks[event.task].for_each is None:
             settle_path(event, 0, progress)
         has_failed = event.status in ("failed", "cancelled")
         if not has_failed and event.task in progress.half_made:
