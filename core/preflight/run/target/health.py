@@ -6,13 +6,13 @@ import asyncio
 import hashlib
 import time
 from collections import Counter, deque
-from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import cast
 
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, NotStartedError, Reason
+from preflight.errors import NotStartedError, Reason
 from preflight.events import (
     CheckOutcome,
     Diagnostic,
@@ -26,18 +26,10 @@ from preflight.events import (
     Verdict,
 )
 from preflight.events.masking import truncate
-from preflight.interfaces.module import (
-    ApplyResult,
-    Args,
-    CheckResult,
-    Module,
-    Requirements,
-    TaskContext,
-)
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import STATUS_FIELDS, Result
-from preflight.run.context import Modules, TargetContext, discard_lines
+from preflight.run.context import TargetContext, discard_lines
 from preflight.run.state.digests import canonical_json
 from preflight.run.task.results import absent_results
 from preflight.run.task.task_run import TaskRun
@@ -72,7 +64,6 @@ async def evaluate_health(
     context = replace(
         context,
         on_picture=pictures.append if plan.in_waves else None,
-        modules=_CheckingModules(context.modules),
         emit_lines=discard_lines,
         results=absent_results(checks, {}),
         dry_run=False,  # in a dry run, nothing waits or is retried
@@ -229,42 +220,3 @@ def _identity(value: object, mask: Callable[[str], str]) -> str:
     if isinstance(value, list):
         return str([_identity(item, mask) for item in cast("list[object]", value)])
     return "" if isinstance(value, bytes) else mask(str(value))
-
-
-class _CheckingModules:
-    """A target's modules, with the ``apply`` of plugins out of reach."""
-
-    def __init__(self, modules: Modules) -> None:
-        self._modules = modules
-
-    def get(self, name: str) -> Module:
-        module = self._modules.get(name)
-        return _CheckOnly(module) if self.is_plugin(name) else module
-
-    def builtin(self, name: str) -> Module:
-        return self._modules.builtin(name)
-
-    async def stop_plugins(self, names: Set[str]) -> None:
-        await self._modules.stop_plugins(names)
-
-    def is_plugin(self, name: str) -> bool:
-        return self._modules.is_plugin(name)
-
-    def requires(self, name: str) -> Requirements:
-        return self._modules.requires(name)
-
-
-class _CheckOnly:
-    """Fails where the plugin would make a change."""
-
-    def __init__(self, module: Module) -> None:
-        self._module = module
-
-    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        check = await self._module.check(args, ctx)
-        if check.needs_change:
-            raise ModuleError(check.message or "the plugin would make a change", Reason.UNHEALTHY)
-        return check
-
-    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
-        return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)

@@ -185,6 +185,22 @@ class ReadingModule:
         return await self._module.apply(args, ctx)
 
 
+class HealthCheckPlugin:
+    """Wraps the plugin of a health check, so that it fails where it would make a change."""
+
+    def __init__(self, module: Module) -> None:
+        self._module = module
+
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        check = await self._module.check(args, ctx)
+        if check.needs_change:
+            raise ModuleError(check.message or "the plugin would make a change", Reason.UNHEALTHY)
+        return check
+
+    async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        return ApplyResult(message=(await self.check(args, ctx)).message, changed=False)
+
+
 class CommandModule:
     """Wraps ``shell`` or ``powershell`` to capture the result and apply the task's conditions."""
 

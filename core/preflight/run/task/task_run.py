@@ -64,7 +64,7 @@ from preflight.run.task.loop_reporter import LoopReporter
 from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.plugin_loop import PluginLoopScheduler
-from preflight.run.task.results import CommandModule, ReadingModule, TaskResults
+from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
 
@@ -299,6 +299,8 @@ class TaskRun:
         spec = self._spec
         self._require_support()
         module = self._context.modules.get(spec.module)
+        if spec.is_health and self._context.modules.is_plugin(spec.module):
+            module = HealthCheckPlugin(module)
         if spec.handles_result and self._inputs.module.is_command:
             module = CommandModule(module, self._results)
         elif spec.read_only:
