@@ -40,7 +40,7 @@ from preflight.project.root import project_folder
 from preflight.project.settings import Settings
 from preflight.project.templating.ansible_names import ALL_FACTS
 from preflight.records.last_seen import LastSeenRecorder
-from preflight.run.sudo.asker import SudoAsker
+from preflight.run.sudo.asker import SudoAsker, postpone_timeout
 from preflight.run.sudo.messages import Operator
 from preflight.run.target.ansible_facts import collect_ansible_facts
 from preflight.run.target.custom_facts import Commands, collect_facts
@@ -122,11 +122,6 @@ def asking_for_sudo(operator: Operator) -> Generator[None]:
         _sudo_asker.reset(token)
 
 
-def _postpone(limit: asyncio.Timeout, seconds: float) -> None:
-    if (deadline := limit.when()) is not None and not limit.expired():
-        limit.reschedule(deadline + seconds)
-
-
 @asynccontextmanager
 async def connect(
     host: Host, last_seen: LastSeenRecorder, limit: asyncio.Timeout
@@ -138,7 +133,7 @@ async def connect(
             target = make_target(host)
             if asker := _sudo_asker.get():
                 asker.attach(target, host)
-                stack.enter_context(asker.postponing(host.name, partial(_postpone, limit)))
+                stack.enter_context(asker.postponing(host.name, partial(postpone_timeout, limit)))
             target = await stack.enter_async_context(target)
         except PreflightError as exc:
             error = mask_credentials(exc.message, host)

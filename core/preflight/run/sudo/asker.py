@@ -26,6 +26,11 @@ Postpone: TypeAlias = Callable[[float], None]
 _POSTPONE_S = 0.25
 
 
+def postpone_timeout(limit: asyncio.Timeout, seconds: float) -> None:
+    if (deadline := limit.when()) is not None and not limit.expired():
+        limit.reschedule(deadline + seconds)
+
+
 class SudoAsker:
     """Serves the targets of one process. A password lasts for the run, across connections."""
 

@@ -31,6 +31,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.templating.results import STATUS_FIELDS, Result
 from preflight.run.context import TargetContext, discard_lines
 from preflight.run.state.digests import canonical_json
+from preflight.run.sudo.asker import postpone_timeout
 from preflight.run.task.results import absent_results
 from preflight.run.task.task_run import TaskRun
 
@@ -135,7 +136,7 @@ async def _run_check(
     task_run = TaskRun(replace(context, emit=emit), replace(spec, timeout=None), 0)
     try:
         async with asyncio.timeout(limit_s) as limit:
-            with context.sudo.postponing(context.host.name, partial(_postpone, limit)):
+            with context.sudo.postponing(context.host.name, partial(postpone_timeout, limit)):
                 status = await task_run.run()
     except TimeoutError:
         is_finding = spec.timeout is not None and (inputs.is_command or inputs.only_waits)
@@ -164,11 +165,6 @@ async def _run_check(
     if verdict == "unknown" and (bad := [item for item in items if item.verdict == "unhealthy"]):
         outcome = replace(outcome, verdict="unhealthy", message=_describe_item(bad[0]))
     return replace(outcome, items=items)
-
-
-def _postpone(limit: asyncio.Timeout, seconds: float) -> None:
-    if (deadline := limit.when()) is not None and not limit.expired():
-        limit.reschedule(deadline + seconds)
 
 
 def _describe_item(item: CheckOutcome) -> str:
