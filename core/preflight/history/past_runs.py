@@ -24,6 +24,7 @@ from preflight.records.run_folders import (
     read_run,
     runs_folder,
 )
+from preflight.system.listing import first_few
 from preflight.system.paths import user_folder
 
 LAST = "last"
@@ -83,9 +84,8 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
             f"are kept{Advice.KEEP_MORE_RUNS}"
         )
     if len(matches) > 1:
-        more = f" and {len(matches) - _MAX_LISTED} more" if len(matches) > _MAX_LISTED else ""
-        listed = ", ".join(run.run_id for run in matches[:_MAX_LISTED])
-        raise ConfigError(f"{name!r} matches several runs; use a full id: {listed}{more}")
+        listed = first_few([run.run_id for run in matches], _MAX_LISTED)
+        raise ConfigError(f"{name!r} matches several runs; use a full id: {listed}")
     return matches[0]
 
 

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import Effects, containers
 from preflight.interfaces.resources import path_resource
+from preflight.system.listing import first_few
 
 CHECK_AGAIN = "check and review it again"
 CHANGED = "changed since the review"
@@ -26,9 +27,7 @@ def not_as_reviewed(problem: str, way_out: str = CHECK_AGAIN) -> ReviewError:
 
 def difference(names: Sequence[str], problem: str, effects: Effects | None = None) -> ReviewError:
     """Name what differs. Suggest ``keep`` if it is in a folder that the ``effects`` fill."""
-    subject = ", ".join(names[:_MAX_NAMES]) or "the target"
-    if len(names) > _MAX_NAMES:
-        subject += f" and {len(names) - _MAX_NAMES} more"
+    subject = first_few(names, _MAX_NAMES) or "the target"
     sources = [each.path for each in effects.reads if each.path] if effects else []
     if sources and problem == CHANGED:  # a diff cannot tell which of its two sides has changed
         subject += f" or the source {sources[0]}"

@@ -17,6 +17,7 @@ from typing import NamedTuple
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.model import TaskState
 from preflight.run.state.other_playbooks import OtherState
+from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMED = 20
@@ -100,9 +101,7 @@ def each_once(removed: Iterable[Mapping[str, TaskState]]) -> list[tuple[str, Tas
 def removal_warning(
     playbook: str, removed: Sequence[tuple[str, TaskState]], *, forgotten_by: str
 ) -> NamedWarning:
-    names = ", ".join(repr(task.name) for _, task in removed[:_MAX_NAMED])
-    if len(removed) > _MAX_NAMED:
-        names += f" and {len(removed) - _MAX_NAMED} more"
+    names = first_few([repr(task.name) for _, task in removed], _MAX_NAMED)
     return Warn.TASK_REMOVED.saying(
         f"no longer in {playbook}: {names}. Removing a task does not undo its work, and "
         f"{forgotten_by} forgets it: see 'preflight help go-back'"
