@@ -154,25 +154,23 @@ async def _no_builtins(name: str, _args: Args, _ctx: TaskContext, _apply: bool) 
     raise PreflightError(Reason.UNKNOWN_MODULE, f"{name} is not available here")
 
 
-class ReviewGate(Protocol):
-    """The review, as a module meets it. Each method raises if the task must not go on."""
+class ReviewGate:
+    """The review, as a module meets it. Each method raises if the task must not go on.
 
-    @property
-    def is_enforced(self) -> bool:
-        """Whether this is a reviewed apply, in which a change must be authorized."""
-        ...
+    This base class allows everything.
+    """
+
+    is_enforced = False
+    """Whether this is a reviewed apply, in which a change must be authorized."""
 
     async def authorize_change(self, check: CheckResult, ctx: TaskContext) -> None:
         """Allow the changes that the latest inspection of an item has found."""
-        ...
 
     def verify_source(self, name: str, path: Path) -> None:
         """Allow a source that the task's params name."""
-        ...
 
     async def bind_source(self, index: int, dest: str, source: Path) -> None:
         """Add a source that a plugin has chosen for ``dest`` to the review, or allow it."""
-        ...
 
 
 async def _do_nothing() -> None:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from preflight.errors import PreflightError
 from preflight.events import Outlook, Status
-from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
-from preflight.interfaces.review_gate import NoReview
+from preflight.interfaces.module import CheckResult, ItemResult, ReviewGate, TaskContext
 
 
-class TaskReview(NoReview):
+class TaskReview(ReviewGate):
     """Serves a plain apply, in which nothing is hashed or refused."""
 
     outlook: Outlook | None = None
