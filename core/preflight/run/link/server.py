@@ -71,7 +71,7 @@ class LinkServer:
                 await asyncio.wait(serving, timeout=_DRAIN_TIMEOUT_S)
         finally:  # when cancelled, do not wait for clients
             for client in tuple(self._clients):
-                client.abort()
+                client.writer.transport.abort()  # without flushing
         if serving:
             await asyncio.wait(serving, timeout=_DRAIN_TIMEOUT_S)
 
@@ -100,12 +100,12 @@ class LinkServer:
             self.wake()
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        client = _Client(self._record, self._overflow, writer, lambda: self._ended)
+        client = _Client(writer)
         self._clients.add(client)
         try:
             async with asyncio.TaskGroup() as group:
                 listener = group.create_task(self._listen(reader, client))
-                sender = group.create_task(client.send())
+                sender = group.create_task(self._send(client))
                 await asyncio.wait([listener, sender], return_when="FIRST_COMPLETED")
                 listener.cancel()
                 sender.cancel()
@@ -148,37 +148,13 @@ class LinkServer:
                     case command:
                         self._control.steer(command)
 
-
-class _Client:
-    """One connected console and the task that serves it."""
-
-    def __init__(
-        self,
-        record: Path,
-        overflow: bytearray,
-        writer: asyncio.StreamWriter,
-        is_ended: Callable[[], bool],
-    ) -> None:
-        self.has_data = asyncio.Event()
-        self.is_following = asyncio.Event()
-        self.attendance = contextlib.ExitStack()
-        self.task = cast("asyncio.Task[None]", asyncio.current_task())
-        self._record = record
-        self._overflow = overflow
-        self.writer = writer
-        self._is_ended = is_ended
-
-    def abort(self) -> None:
-        """Drop the connection without flushing it."""
-        self.writer.transport.abort()
-
-    async def send(self) -> None:
+    async def _send(self, client: _Client) -> None:
         """Stream the record from the client's ``follow`` request until the run ends."""
-        await self.is_following.wait()
+        await client.is_following.wait()
         with self._record.open("rb") as file:
             last_byte, relayed = b"\n", 0
             while True:
-                self.has_data.clear()
+                client.has_data.clear()
                 chunk = file.read(_CHUNK_BYTES)
                 if not chunk and relayed < len(self._overflow):
                     chunk = bytes(self._overflow[relayed : relayed + _CHUNK_BYTES])
@@ -188,9 +164,20 @@ class _Client:
                         chunk = b"\n" + chunk
                 if chunk:
                     last_byte = chunk[-1:]
-                    self.writer.write(chunk)
-                    await self.writer.drain()
-                elif self._is_ended():
+                    client.writer.write(chunk)
+                    await client.writer.drain()
+                elif self._ended:
                     return
                 else:
-                    await self.has_data.wait()
+                    await client.has_data.wait()
+
+
+class _Client:
+    """One connected console and the task that serves it."""
+
+    def __init__(self, writer: asyncio.StreamWriter) -> None:
+        self.has_data = asyncio.Event()
+        self.is_following = asyncio.Event()
+        self.attendance = contextlib.ExitStack()
+        self.task = cast("asyncio.Task[None]", asyncio.current_task())
+        self.writer = writer
