@@ -110,9 +110,6 @@ class Planned(NamedTuple):
     spec: TaskSpec
     is_enabled: Callable[[TaskSpec], bool]
 
-    def mark(self, effects: Effects) -> Effects:
-        return effects._replace(task=self)
-
 
 class Effects(NamedTuple):
     """Everything that one task or loop item does."""

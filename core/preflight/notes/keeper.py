@@ -262,10 +262,9 @@ class NoteKeeper:
     def _handlers_of(self, cause: str) -> list[str]:
         return [key for key, causes in self._settings.handlers.items() if cause in causes]
 
-    async def _read(self) -> Note:
-        if not (self._target and self._target.note_file):
-            return self._note
-        return self._take_over(await read_file(self._target, self._target.note_file))
+    async def _read(self) -> None:
+        if self._target and self._target.note_file:
+            self._take_over(await read_file(self._target, self._target.note_file))
 
     def _take_over(self, text: str) -> Note:
         """Take over the target's note if another run has written it, and return the current one."""

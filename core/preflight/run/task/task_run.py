@@ -85,7 +85,8 @@ def _planned_effects(context: TargetContext) -> list[Effects]:
             inputs = resolve_task(context, spec)
             task = Planned(spec, Scopes(context.scope, context.results.get).is_enabled)
             with suppress(PreflightError):  # reported when that task runs
-                effects += (task.mark(inputs.effects(args)) for _, args in inputs.items.runnable())
+                for _, args in inputs.items.runnable():
+                    effects.append(inputs.effects(args)._replace(task=task))
     return effects
 
 
