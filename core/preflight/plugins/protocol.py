@@ -15,6 +15,7 @@ from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, Change, TargetInfo
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
+from preflight.project.nested import as_list
 
 HOST_VERSIONS = (2, 2)
 """The lowest and highest protocol version that the host offers."""
@@ -336,11 +337,6 @@ def is_int(value: object) -> TypeGuard[int]:
 
 def _text(value: object) -> str:
     return value[:_MAX_TEXT_CHARS] if isinstance(value, str) else ""
-
-
-def as_list(value: object) -> list[object]:
-    """Return the value if it is a JSON array, otherwise an empty one."""
-    return cast("list[object]", value) if isinstance(value, list) else []
 
 
 def _protocol_error(message: str) -> PluginError:

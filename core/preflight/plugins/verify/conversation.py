@@ -14,18 +14,10 @@ from typing import cast
 
 import msgspec
 
-from preflight.plugins.protocol import (
-    COPY,
-    DEVICE,
-    FILE_ERRORS,
-    FILES,
-    RESULTS,
-    DeviceInfo,
-    as_list,
-    is_int,
-)
+from preflight.plugins.protocol import COPY, DEVICE, FILE_ERRORS, FILES, RESULTS, DeviceInfo, is_int
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
+from preflight.project.nested import as_dict, as_list
 
 Frame = dict[str, object]
 
@@ -99,21 +91,16 @@ def frame_error(frame: Frame) -> str:
     if frame.get("error") is not None:
         if "result" in frame and frame["result"] is not None:
             return "both a result and an error"
-        error = members(frame["error"])
+        error = as_dict(frame["error"])
         code, message = error.get("code"), error.get("message")
         if not is_int(code) or not isinstance(message, str):
             return "an error needs an integer code and a message"
     return ""
 
 
-def members(value: object) -> Frame:
-    """Return the value if it is a JSON object, otherwise an empty one."""
-    return cast("Frame", value) if isinstance(value, dict) else {}
-
-
 def error_code(frame: Frame) -> object:
     """Return a response's error code, or None on success."""
-    return members(frame.get("error")).get("code")
+    return as_dict(frame.get("error")).get("code")
 
 
 def require_error(response: Frame, code: int, request: str) -> None:
@@ -127,7 +114,7 @@ def require_handshake(response: Frame) -> Frame:
     """Return the result of ``initialize``. Raises :class:`ConformanceError` if it failed."""
     if error_code(response) is not None:
         raise ConformanceError(f"initialize failed: {json.dumps(response['error'])}")
-    return members(response.get("result"))
+    return as_dict(response.get("result"))
 
 
 class ConformanceError(Exception):
@@ -149,14 +136,14 @@ class CallOutcome(msgspec.Struct, kw_only=True):
     @property
     def result(self) -> Frame:
         """The result's members; empty for an error and for a missing result."""
-        return members((self.response or {}).get("result"))
+        return as_dict((self.response or {}).get("result"))
 
     @property
     def error(self) -> str:
         """The protocol or module error, or an empty string on success."""
         if self.response is None:
             return "no response"
-        error = members(self.response.get("error"))
+        error = as_dict(self.response.get("error"))
         if error:
             return str(error.get("message") or error)
         result = self.response.get("result")
@@ -293,7 +280,7 @@ class Conversation:
             return
         self.served.append(signature(op))
         try:
-            result = self._target.perform(str(op["method"]), members(op.get("params")))
+            result = self._target.perform(str(op["method"]), as_dict(op.get("params")))
             self.send({"id": op["id"], "result": result})
         except OperationError as exc:
             self.send_error(op, -32000, str(exc), exc.kind)
@@ -332,7 +319,7 @@ class Conversation:
         return frame
 
     def _on_call(self, frame: Frame) -> None:
-        params = members(frame.get("params"))
+        params = as_dict(frame.get("params"))
         match frame["method"]:
             case "output":
                 self._monitor.output_count += 1
@@ -417,13 +404,13 @@ def is_op(frame: Frame) -> bool:
 
 def signature(op: Frame) -> int:
     """Return a number that recognizes the same operation in another call."""
-    params = members(op.get("params"))
+    params = as_dict(op.get("params"))
     return hash(repr((op["method"], params.get("script"), params.get("path"))))
 
 
 def is_cleanup(op: Frame) -> bool:
     """Return whether the plugin marked an operation as clean-up."""
-    return members(op.get("params")).get("cleanup") is True
+    return as_dict(op.get("params")).get("cleanup") is True
 
 
 def is_response(frame: Frame, id: object, *, any_id: bool = False) -> bool:

@@ -17,20 +17,20 @@ import msgspec
 
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA, as_list, is_int
+from preflight.plugins.protocol import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA, is_int
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     Conversation,
     Frame,
     Monitor,
-    members,
     require_handshake,
 )
 from preflight.plugins.verify.driver import Driver
 from preflight.plugins.verify.example_params import example_params
 from preflight.plugins.verify.requirements import Need
 from preflight.plugins.verify.targets import KitTarget, MemoryTarget, OperationError
+from preflight.project.nested import as_dict, as_list
 
 S = TypeVar("S")
 T = TypeVar("T")
@@ -330,7 +330,7 @@ class Kit:
     def schemas(self) -> dict[str, Frame]:
         """Return the plugin's schemas, if it offers the extension."""
         names = ("params_schema", "config_schema") if self.offers(PARAMS_SCHEMA) else ()
-        return {name: members(self.handshake[name]) for name in names if name in self.handshake}
+        return {name: as_dict(self.handshake[name]) for name in names if name in self.handshake}
 
 
 Scenario = Callable[[Kit], None]

@@ -21,11 +21,12 @@ import msgspec
 
 from preflight.errors import ConfigError, PluginError
 from preflight.events.masking import MASK
-from preflight.plugins.protocol import PARAMS_SCHEMA, as_list, read_handshake
+from preflight.plugins.protocol import PARAMS_SCHEMA, read_handshake
 from preflight.plugins.trace import TRACE_FORMAT
-from preflight.plugins.verify.conversation import Frame, id_key, members, serialize
+from preflight.plugins.verify.conversation import Frame, id_key, serialize
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.sdk_messages import with_current_wording
+from preflight.project.nested import as_dict, as_list
 
 _MESSAGE_MEMBERS = ("/error", "/message", "/line")  # never a script, a path or file content
 # The part of the path of a plugin's own file that differs in a bundle, or in another checkout.
@@ -62,7 +63,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         """The address that the plugin was given to talk to a device, or an empty string."""
         for _, entry in self.entries:
             if entry.frame and entry.frame.get("method") == "initialize":
-                target = members(members(entry.frame.get("params")).get("target"))
+                target = as_dict(as_dict(entry.frame.get("params")).get("target"))
                 return str(target.get("address") or "")
         return ""
 
@@ -98,7 +99,7 @@ def _entries(path: Path) -> Iterator[tuple[int, TraceLine]]:
 
 
 def _check_header(path: Path, line: bytes) -> None:
-    if members(msgspec.json.decode(line)).get("trace") != TRACE_FORMAT:
+    if as_dict(msgspec.json.decode(line)).get("trace") != TRACE_FORMAT:
         raise ConfigError(f"{path}: not a wire trace of format {TRACE_FORMAT}")
 
 
@@ -142,7 +143,7 @@ def replay(
 
 def _has_mask(frame: Frame | None) -> bool:
     """Return whether a host frame has a masked secret, even inside base64."""
-    result = members((frame or {}).get("result"))
+    result = as_dict((frame or {}).get("result"))
     for name in ("data", "stdout_b64", "stderr_b64"):
         with suppress(ValueError):
             if MASK.encode() in b64decode(str(result.get(name, ""))):
@@ -233,7 +234,7 @@ class _Player:
         """Translate the operation id in a recorded cancel."""
         if frame.get("method") != "cancel":
             return frame
-        id = members(frame.get("params")).get("id")
+        id = as_dict(frame.get("params")).get("id")
         return {**frame, "params": {"id": self._ids.get(id_key(id), id)}}
 
     def _track_ids(self, recorded: _Message, actual: _Message) -> None:
@@ -268,24 +269,24 @@ def _normalize(frame: Frame, request: Frame) -> Frame:
     if "method" in frame and "id" in frame:
         return {**frame, "id": None}
     if request.get("method") == "initialize" and isinstance(frame.get("result"), dict):
-        offer = members(request.get("params"))
-        return {**frame, "result": _negotiated(offer, members(frame["result"]))}
-    return members(_without_hints(frame))
+        offer = as_dict(request.get("params"))
+        return {**frame, "result": _negotiated(offer, as_dict(frame["result"]))}
+    return as_dict(_without_hints(frame))
 
 
 def _without_sdk_additions(handshake: Frame, recorded: Frame) -> Frame:
     """Remove what today's ``FileEditor`` adds to a schema, if the recorded one did not."""
-    result = members(handshake.get("result"))
-    schema = members(result.get("params_schema"))
-    old = members(members(members(recorded.get("result")).get("params_schema")).get("properties"))
+    result = as_dict(handshake.get("result"))
+    schema = as_dict(result.get("params_schema"))
+    old = as_dict(as_dict(as_dict(recorded.get("result")).get("params_schema")).get("properties"))
     if not old or "properties" not in schema:
         return handshake
     properties: Frame = {}
-    for name, value in members(schema["properties"]).items():
-        field = members(value)
+    for name, value in as_dict(schema["properties"]).items():
+        field = as_dict(value)
         if name not in old and field.get("description") == _EDITOR_PARAM:
             continue
-        is_newly_text = field.get("format") == "text" and "format" not in members(old.get(name))
+        is_newly_text = field.get("format") == "text" and "format" not in as_dict(old.get(name))
         properties[name] = {k: field[k] for k in field if k != "format"} if is_newly_text else value
     return {
         **handshake,
@@ -409,7 +410,7 @@ def _split_results(frame: Frame) -> Iterator[Frame]:
     if frame.get("method") == "task_progress":
         return
     in_progress = frame.get("method") == "progress"
-    body = members(frame.get("params" if in_progress else "result"))
+    body = as_dict(frame.get("params" if in_progress else "result"))
     results = body.get("results")
     if not isinstance(results, list):
         yield frame
@@ -444,7 +445,7 @@ def _segments(recording: Recording) -> Iterator[_Segment]:
 def _similarity(recorded: _Message, actual: _Message) -> tuple[bool, bool]:
     """Rank a recorded message as the counterpart of a differing one: by item, then by method."""
     old, new = recorded.frame or {}, actual.frame or {}
-    same_item = _item_of(members(old.get("params"))) == _item_of(members(new.get("params")))
+    same_item = _item_of(as_dict(old.get("params"))) == _item_of(as_dict(new.get("params")))
     same_kind = old.get("method") == new.get("method")
     return same_item and new.get("method") == "progress", same_kind
 
@@ -468,7 +469,7 @@ class _Lanes:
         return lanes
 
     def _lane_of(self, frame: Frame, line: int) -> str:
-        method, params = frame.get("method"), members(frame.get("params"))
+        method, params = frame.get("method"), as_dict(frame.get("params"))
         if method == "progress" or (self._is_concurrent and method == "output"):
             return f"item {_item_of(params)}"
         if not self._is_concurrent:
@@ -482,9 +483,9 @@ class _Lanes:
 def _item_of(params: Frame) -> object:
     """Return the item index in ``output`` or single-result ``progress`` params."""
     results = as_list(params.get("results")) or [params]
-    return members(results[0]).get("index")
+    return as_dict(results[0]).get("index")
 
 
 def _is_concurrent(request: Frame) -> bool:
-    concurrency = members(request.get("params")).get("concurrency")
+    concurrency = as_dict(request.get("params")).get("concurrency")
     return isinstance(concurrency, int) and concurrency > 1

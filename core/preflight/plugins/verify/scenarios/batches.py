@@ -5,15 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from preflight.plugins.protocol import BATCH, RECHECK, as_list
-from preflight.plugins.verify.conversation import (
-    ConformanceError,
-    Frame,
-    error_code,
-    id_key,
-    members,
-)
+from preflight.plugins.protocol import BATCH, RECHECK
+from preflight.plugins.verify.conversation import ConformanceError, Frame, error_code, id_key
 from preflight.plugins.verify.kit import Kit, Scenario
+from preflight.project.nested import as_dict, as_list
 
 Outcome = tuple[object, bool]  # needs_change, and whether it failed
 Args = Mapping[str, object]
@@ -100,7 +95,7 @@ def _results(
     progress = [body for body in conversation.progress if id_key(body.get("id")) == id_key(call.id)]
     results: dict[object, Frame] = {}
     for body in [*progress, call.result]:
-        for result in map(members, as_list(body.get("results"))):
+        for result in map(as_dict, as_list(body.get("results"))):
             index = result.get("index")
             if index not in range(len(items)):
                 raise ConformanceError(f"a result has the unknown index {id_key(index)}")

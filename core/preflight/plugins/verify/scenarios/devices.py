@@ -12,10 +12,10 @@ from preflight.plugins.verify.conversation import (
     Frame,
     is_op,
     is_response,
-    members,
 )
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 from preflight.plugins.verify.scenarios.cancellation import GRACE_S
+from preflight.project.nested import as_dict
 
 _WAIT_S = 1.0  # for the plugin to connect and begin to wait
 
@@ -41,7 +41,7 @@ def silent_device(kit: Kit) -> None:
                 return None
 
             if frame := response(_WAIT_S):
-                result = members(frame.get("result"))
+                result = as_dict(frame.get("result"))
                 if result.get("needs_change") is False and not result.get("error"):
                     raise ConformanceError("the check passed although the device said nothing")
                 return

@@ -29,9 +29,9 @@ from preflight.plugins.verify.conversation import (
     Frame,
     is_op,
     is_response,
-    members,
 )
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
+from preflight.project.nested import as_dict
 
 
 def become(kit: Kit) -> None:
@@ -103,7 +103,7 @@ def run_token(kit: Kit) -> None:
 
 def _validate_copy(op: Frame, *, has_files: bool) -> None:
     try:
-        params = msgspec.convert(_without_nulls(members(op.get("params"))), CopyParams)
+        params = msgspec.convert(_without_nulls(as_dict(op.get("params"))), CopyParams)
     except ValueError as exc:
         raise ConformanceError(f"{op['method']}: {exc}") from exc
     if not has_files and not os.path.isabs(params.source or ""):
@@ -138,14 +138,14 @@ def _operations(
     ops: list[Frame] = []
     while frame := conversation.read_until(lambda frame: is_op(frame) or is_response(frame, id)):
         if not is_op(frame):
-            return ops, members(frame.get("result"))
+            return ops, as_dict(frame.get("result"))
         ops.append(frame)
         serve(frame)
     raise ConformanceError(f"no response to {method} within {RESPONSE_TIMEOUT_S:g} s")
 
 
 def _path(op: Frame) -> str:
-    return str(members(op.get("params")).get("path"))
+    return str(as_dict(op.get("params")).get("path"))
 
 
 def _without_nulls(values: Frame) -> Frame:
