@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from preflight.events import Event, PluginWarning
 from preflight.events.masking import truncate
 from preflight.plugins.rpc.state import LargeMessage, Violation
+from preflight.system.listing import first_few
 from preflight.warnings import Warn
 
 _MAX_SHOWN = 5  # per kind; further occurrences are only counted
@@ -70,15 +71,13 @@ class Warnings:
 
     def unpinned(self, files: Sequence[str]) -> None:
         """Warn about own files that the plugin's pin does not cover."""
-        more = f" and {len(files) - 3} more" if len(files) > 3 else ""
-        problem = f"plugins.lock does not pin {', '.join(files[:3])}{more}"
+        problem = f"plugins.lock does not pin {first_few(files, 3)}"
         self._show("unpinned", f"{problem}: run plugin lock {self._plugin}")
 
     def left_behind(self, commands: Sequence[str]) -> None:
         """Warn about child processes that outlived the plugin and were terminated."""
-        more = f" and {len(commands) - 3} more" if len(commands) > 3 else ""
-        message = f"terminated processes that the plugin left running: {', '.join(commands[:3])}"
-        self._show("left_behind", message + more)
+        message = f"terminated processes that the plugin left running: {first_few(commands, 3)}"
+        self._show("left_behind", message)
 
     def large(self, large: LargeMessage) -> None:
         """Warn, once per method and direction, about a message near the size limit."""
