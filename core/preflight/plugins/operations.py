@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 import re
 import tempfile
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Callable, Collection
 from functools import partial
-from typing import IO, Protocol, TypeVar
+from typing import IO, TypeVar
 
 import msgspec
 
@@ -55,6 +55,7 @@ from preflight.plugins.rpc.messages import (
     RpcError,
     decode,
 )
+from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import describe_too_large
 from preflight.project.parsing.text_file import UNEXPANDED
 from preflight.scripting.user_session import in_session
@@ -82,10 +83,6 @@ _MAX_GROWTH = 16  # of a result over each of its two streams, by JSON escapes an
 _MAX_WAITING = 1000  # queued operations per session; the protocol allows only one in flight
 # total size of their params; a single operation may exceed it
 _MAX_WAITING_BYTES = 64 * 1024 * 1024
-
-
-class _SendError(Protocol):
-    def __call__(self, id: Id, code: int, message: str, kind: str = "", /) -> None: ...
 
 
 class _Op:
@@ -123,18 +120,14 @@ class OperationServer:
     def __init__(
         self,
         group: asyncio.TaskGroup,
+        peer: Peer,
         *,
-        send_result: Callable[[Id, bytes], Awaitable[None]],
-        send_error: _SendError,
-        peer_limit: Callable[[], int],
         on_bug: Callable[[Exception], None],
         activity: Activity,
     ) -> None:
         self._group = group
         self._activity = activity
-        self._send_result = send_result
-        self._send_error = send_error
-        self._peer_limit = peer_limit
+        self._peer = peer
         self._on_bug = on_bug
         self.capabilities: Collection[str] = ()  # the active ones
         self._chunks = ChunkedTransfers(activity)
@@ -183,7 +176,9 @@ class OperationServer:
 
     def _reject_cancelled(self, request: Request) -> None:
         if self._cancel_sent:
-            self._send_error(request.id, OP_FAILED, f"{request.method}: its call was cancelled")
+            self._peer.send_error(
+                request.id, OP_FAILED, f"{request.method}: its call was cancelled"
+            )
         else:
             self._deferred.append(request)
 
@@ -191,21 +186,21 @@ class OperationServer:
         """Start or queue an operation."""
         kind = METHODS.get(request.method)
         if kind is None or (kind is CopyParams and COPY not in self.capabilities):
-            self._send_error(request.id, METHOD_NOT_FOUND, f"unknown method: {request.method}")
+            self._peer.send_error(request.id, METHOD_NOT_FOUND, f"unknown method: {request.method}")
         elif self._ctx is None:
-            self._send_error(
+            self._peer.send_error(
                 request.id, OP_FAILED, f"{request.method}: no check or apply is running"
             )
         elif self._ctx.scope.request is not None and not self._may_clean_up(request, self._ctx):
             self._reject_cancelled(request)
         elif self._ctx.target.info.runtime_kind == NO_SHELL:
             message = "the target is a device without a shell (transport: none)"
-            self._send_error(request.id, NO_TARGET, f"{request.method}: {message}")
+            self._peer.send_error(request.id, NO_TARGET, f"{request.method}: {message}")
         elif len(self._ops) >= _MAX_WAITING or (
             self._ops and self._bytes + len(request.params) > _MAX_WAITING_BYTES
         ):
             message = f"{len(self._ops)} operations of {self._bytes} bytes are already queued"
-            self._send_error(request.id, OP_FAILED, f"{request.method}: {message}")
+            self._peer.send_error(request.id, OP_FAILED, f"{request.method}: {message}")
         else:
             op = _Op(request, self._ctx, is_cleanup=self._ctx.scope.request is not None)
             self._ops.append(op)
@@ -217,7 +212,7 @@ class OperationServer:
         known = request.method in METHODS
         code = NO_TARGET if known else METHOD_NOT_FOUND
         message = "there is no target" if known else "unknown method"
-        self._send_error(request.id, code, f"{request.method}: {message}")
+        self._peer.send_error(request.id, code, f"{request.method}: {message}")
 
     def cancel(self, id: Id) -> str:
         """Cancel an operation and its process on the target.
@@ -256,21 +251,21 @@ class OperationServer:
                 run = self._run_cleanup if is_cleanup else self._run
                 result = await run(request, op.ctx)
                 op.done = True
-                await self._send_result(request.id, result)
+                await self._peer.send_result(request.id, result)
         except RpcError as exc:
-            cause = [exc.kind] if exc.kind and FILE_ERRORS in self.capabilities else []
+            cause = exc.kind if FILE_ERRORS in self.capabilities else ""
             if cause:
                 self._activity.count(FILE_ERRORS)
-            self._send_error(request.id, exc.code, exc.message, *cause)
+            self._peer.send_error(request.id, exc.code, exc.message, cause)
         except PreflightError as exc:
-            self._send_error(request.id, OP_FAILED, exc.message)
+            self._peer.send_error(request.id, OP_FAILED, exc.message)
         except asyncio.CancelledError:
             # Not re-raised: the work has stopped and nothing awaits this task's result.
-            self._send_error(request.id, CANCELLED, f"{request.method} was cancelled")
+            self._peer.send_error(request.id, CANCELLED, f"{request.method} was cancelled")
         except Exception as exc:  # a bug in one operation must not fail the whole target
             self._on_bug(exc)
             message = f"{request.method}: internal error in preflight: {exc}"
-            self._send_error(request.id, INTERNAL_ERROR, message)
+            self._peer.send_error(request.id, INTERNAL_ERROR, message)
         finally:
             self._ops.remove(op)
             self._bytes -= op.size
@@ -324,7 +319,8 @@ class OperationServer:
                 return await copy_source(params, ctx, apply=method == "copy")
             case GetFileParams():
                 FileRules.of(ctx).note_read(params.path, b"", ctx)  # even if it is missing
-                max_bytes = (self._peer_limit() - _ENVELOPE_BYTES) // 4 * 3  # allow for base64
+                limit = self._peer.machine.peer_limit
+                max_bytes = (limit - _ENVELOPE_BYTES) // 4 * 3  # allow for base64
                 if params.offset is not None:
                     return await self._chunks.get(params, ctx, max_bytes)
                 data = await ctx.get_file(params.path, limit_bytes=max_bytes)
@@ -345,7 +341,7 @@ class OperationServer:
         return b"{}"
 
     async def _run_command(self, params: RunCommandParams, ctx: TaskContext) -> bytes:
-        limit = keep_bytes = self._peer_limit()
+        limit = keep_bytes = self._peer.machine.peer_limit
         stream = params.stream is True and STREAM in self.capabilities
         if stream:  # it may print without end, so its result is cut instead of refused
             self._activity.count(STREAM)

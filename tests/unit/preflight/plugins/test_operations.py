@@ -15,6 +15,7 @@ from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.plugins.activity import Activity
 from preflight.plugins.operations import OperationServer
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, Id, Request
+from preflight.plugins.rpc.state import StateMachine
 from preflight.targets.local.target import LocalTarget
 from tests.support.waiting import default_timeout, yield_to_loop
 
@@ -25,11 +26,10 @@ class CancelledCall:
     def __init__(self, group: asyncio.TaskGroup) -> None:
         self.errors: list[tuple[Id, int]] = []
         self.results: list[Id] = []
+        self.machine = StateMachine()
         self.ops = OperationServer(
             group,
-            send_result=self.send_result,
-            send_error=lambda id, code, message: self.errors.append((id, code)),
-            peer_limit=lambda: 1 << 20,
+            peer=self,
             on_bug=lambda exc: None,
             activity=Activity("demo", "one", lambda event: None),
         )
@@ -50,6 +50,9 @@ class CancelledCall:
     async def send_result(self, id: Id, result: bytes) -> None:
         self.results.append(id)
         await yield_to_loop()
+
+    def send_error(self, id: Id, code: int, message: str, kind: str = "") -> None:
+        self.errors.append((id, code))
 
     def start_operation(self, id: int) -> None:
         self.ops.start(Request(id, "run_command", msgspec.Raw(b'{"script":"true"}')))
