@@ -48,10 +48,6 @@ class Monitor:
         self.violations: dict[str, Violation] = {}
         self.output_count = 0
 
-    def record(self, id: str, message: str, frames: list[str]) -> None:
-        """Record a violation unless the requirement already has one."""
-        self.violations.setdefault(id, Violation(message, frames))
-
     def merge(self, later: Monitor) -> None:
         """Merge the findings of a later monitor."""
         for id, violation in later.violations.items():
@@ -204,12 +200,18 @@ class Conversation:
         return self.wait_for_response(self.send_request("initialize", params))
 
     def initialize_params(self, **overrides: object) -> Frame:
-        """Return the params of ``initialize`` for this conversation's target."""
-        offered = as_list(overrides.get("capabilities"))
+        """Return the params of ``initialize`` for this conversation's target, with overrides."""
+        offered = as_list(overrides.pop("capabilities", []))
         if isinstance(self._target.info, DeviceInfo) and DEVICE not in offered:
-            overrides["capabilities"] = [*offered, DEVICE]
-        overrides.setdefault("target", msgspec.to_builtins(self._target.info))
-        return initialize_params(**overrides)
+            offered = [*offered, DEVICE]
+        return {
+            "protocol_version": 2,
+            "min_protocol_version": 2,
+            "capabilities": [*offered, *ALWAYS_OFFERED],
+            "max_message_bytes": 64 * 1024 * 1024,
+            "target": msgspec.to_builtins(self._target.info),
+            **overrides,
+        }
 
     def wait_for_response(self, id: object, timeout: float = RESPONSE_TIMEOUT_S) -> Frame:
         """Wait for the response to ``id``, serving operations meanwhile."""
@@ -361,20 +363,8 @@ class Conversation:
         return frame
 
     def _record_violation(self, id: str, message: str) -> None:
-        self._monitor.record(id, message, self.log.frames)
-
-
-def initialize_params(**overrides: object) -> Frame:
-    """Return the kit's ``initialize`` params with the given overrides."""
-    offered = as_list(overrides.pop("capabilities", []))
-    return {
-        "protocol_version": 2,
-        "min_protocol_version": 2,
-        "capabilities": [*offered, *ALWAYS_OFFERED],
-        "max_message_bytes": 64 * 1024 * 1024,
-        "target": TARGET,
-        **overrides,
-    }
+        """Record a violation unless the requirement already has one."""
+        self._monitor.violations.setdefault(id, Violation(message, self.log.frames))
 
 
 def encode_frame(frame: Mapping[str, object]) -> bytes:

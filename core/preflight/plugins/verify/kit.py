@@ -46,9 +46,9 @@ class LimiterClosedError(Exception):
 class ProcessLimiter:
     """A closable limit on the number of concurrent plugin processes."""
 
-    def __init__(self, size: int = 0) -> None:
-        """Allow ``size`` processes, or by default enough to keep the CPUs busy."""
-        self.size = size or 2 * (os.cpu_count() or 1)  # each is idle about half the time
+    def __init__(self) -> None:
+        """Allow enough processes to keep the CPUs busy."""
+        self.size = 2 * (os.cpu_count() or 1)  # each is idle about half the time
         self._free = threading.Semaphore(self.size)
         self._is_closed = False
 
