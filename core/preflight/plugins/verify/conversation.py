@@ -271,6 +271,16 @@ class Conversation:
                 self.serve(frame)
         return None
 
+    def serve_until_response(
+        self, id: object, serve: Callable[[Frame], None], timeout: float = RESPONSE_TIMEOUT_S
+    ) -> Frame | None:
+        """Pass operations to ``serve``. Return the response, or None if a wait times out."""
+        while frame := self.read_until(lambda new: is_op(new) or is_response(new, id), timeout):
+            if not is_op(frame):
+                return frame
+            serve(frame)
+        return None
+
     def listen(self, seconds: float) -> None:
         """Read unsolicited frames for a while."""
         self.read_until(lambda frame: False, seconds)

@@ -56,12 +56,8 @@ def responds_in_time(kit: Kit) -> None:
 def _cancel_when_busy(kit: Kit, conversation: Conversation, method: str) -> bool:
     """Cancel a call once it keeps the host waiting. Return False if it never does."""
     id = conversation.send_request(method, kit.params)
-    while frame := conversation.read_until(
-        lambda new: is_op(new) or is_response(new, id), _EARLY_S
-    ):
-        if not is_op(frame):
-            return False
-        conversation.serve(frame)
+    if conversation.serve_until_response(id, conversation.serve, _EARLY_S):
+        return False
     conversation.send({"method": "cancel", "params": {"id": id}})
     if conversation.read_until(lambda new: is_response(new, id), GRACE_S) is None:
         raise ConformanceError(

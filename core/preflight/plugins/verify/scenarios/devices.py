@@ -6,13 +6,7 @@ import socket
 
 from preflight.plugins.protocol import DEVICE
 from preflight.plugins.rpc.messages import NO_TARGET
-from preflight.plugins.verify.conversation import (
-    TARGET,
-    ConformanceError,
-    Frame,
-    is_op,
-    is_response,
-)
+from preflight.plugins.verify.conversation import TARGET, ConformanceError, Frame
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 from preflight.plugins.verify.scenarios.cancellation import GRACE_S
 from preflight.project.nested import as_dict
@@ -31,22 +25,16 @@ def silent_device(kit: Kit) -> None:
         with kit.ready(capabilities=[DEVICE], target=target) as conversation:
             id = conversation.send_request("check", kit.params)
 
-            def response(within_s: float) -> Frame | None:
-                while frame := conversation.read_until(
-                    lambda frame: is_op(frame) or is_response(frame, id), within_s
-                ):
-                    if not is_op(frame):
-                        return frame
-                    conversation.send_error(frame, NO_TARGET, "a device has no shell")
-                return None
+            def refuse(op: Frame) -> None:
+                conversation.send_error(op, NO_TARGET, "a device has no shell")
 
-            if frame := response(_WAIT_S):
+            if frame := conversation.serve_until_response(id, refuse, _WAIT_S):
                 result = as_dict(frame.get("result"))
                 if result.get("needs_change") is False and not result.get("error"):
                     raise ConformanceError("the check passed although the device said nothing")
                 return
             conversation.send({"method": "cancel", "params": {"id": id}})
-            if response(GRACE_S + 0.5) is None:
+            if conversation.serve_until_response(id, refuse, GRACE_S + 0.5) is None:
                 raise ConformanceError(f"no response within {GRACE_S:g} s after a cancel")
 
 

@@ -27,8 +27,6 @@ from preflight.plugins.verify.conversation import (
     ConformanceError,
     Conversation,
     Frame,
-    is_op,
-    is_response,
 )
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 from preflight.project.nested import as_dict
@@ -136,11 +134,13 @@ def _operations(
     """Make a call, and return its operations and its result."""
     id = conversation.send_request(method, kit.params)
     ops: list[Frame] = []
-    while frame := conversation.read_until(lambda frame: is_op(frame) or is_response(frame, id)):
-        if not is_op(frame):
-            return ops, as_dict(frame.get("result"))
-        ops.append(frame)
-        serve(frame)
+
+    def record(op: Frame) -> None:
+        ops.append(op)
+        serve(op)
+
+    if response := conversation.serve_until_response(id, record):
+        return ops, as_dict(response.get("result"))
     raise ConformanceError(f"no response to {method} within {RESPONSE_TIMEOUT_S:g} s")
 
 
