@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from preflight.run.sudo.questions import Question
 from preflight_tui.views.sanitize import plain
+from preflight_tui.views.wording import join_names
 
 _MAX_NAMES = 5
 
@@ -33,6 +34,4 @@ def _refusal(question: Question) -> str:
 
 
 def name_machines(names: list[str]) -> str:
-    if len(names) <= _MAX_NAMES + 1:
-        return plain(", ".join(names))
-    return plain(f"{', '.join(names[:_MAX_NAMES])} and {len(names) - _MAX_NAMES} more")
+    return plain(join_names(names, _MAX_NAMES))

@@ -23,11 +23,10 @@ from preflight.events import (
 )
 from preflight.run.rollout.open_halt import OpenHalt
 from preflight.run.rollout.outcome import RolloutOutcome
-from preflight.system.listing import first_few
 from preflight_tui.views.clock import format_duration, format_stopwatch, parse_timestamp
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.wording import join_names, pluralize
 
 _MAX_NAMES = 8
 _JUDGEMENTS = {
@@ -312,8 +311,7 @@ def _describe_rules(plan: RolloutPlan) -> str:
 
 def list_names(names: Sequence[str]) -> str:
     """Join the first few names, and count the others."""
-    limit = _MAX_NAMES + 1 if len(names) == _MAX_NAMES + 1 else _MAX_NAMES  # never "and 1 more"
-    return first_few([plain(name) for name in names], limit)
+    return join_names([plain(name) for name in names], _MAX_NAMES)
 
 
 def is_not_set_up(health: HealthChecked) -> bool:
