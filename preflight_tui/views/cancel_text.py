@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from statistics import median
 
-from preflight_tui.views.cancels import IN_PROGRESS, CancelRow, covers, outcome_text
+from preflight_tui.views.cancels import IN_PROGRESS, CancelRow, outcome_text
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.detail import cancel_state, status_text
@@ -15,16 +15,6 @@ from preflight_tui.views.states import APPEARANCES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
 
 _HIDDEN_STEPS = {"requested by operator"}  # obvious to the operator who made the request
-
-
-def running_count(store: Store, path: str) -> int:
-    """Count the running tasks at or below ``path``."""
-    grid = store.grid
-    return sum(
-        covers(path, row.target, grid.columns[column].key)
-        for number, row in enumerate(grid.rows)
-        for column in grid.running(number)
-    )
 
 
 def can_cancel(store: Store, row: int, column: int) -> bool:
@@ -142,7 +132,7 @@ def idle_message(store: Store, row: int) -> str:
 
 def run_confirmation_lines(store: Store) -> list[Parts]:
     """Return the confirmation text for cancelling the run."""
-    running = running_count(store, "")
+    running = sum(store.grid.counts[state] for state in RUNNING)
     tasks = "1 task is" if running == 1 else f"{running or 'No'} tasks are"
     plugin = _has_active_plugin(store, range(len(store.grid.rows)))
     lines: list[Parts] = [[("Cancel the whole run?", "bold")], []]
