@@ -14,9 +14,6 @@ from msgspec.structs import replace
 from preflight.errors import Reason
 from preflight.events import (
     AnyEvent,
-    CancelFinished,
-    CancelRequested,
-    CancelSent,
     Change,
     Diagnostic,
     HealthChecked,
@@ -24,14 +21,12 @@ from preflight.events import (
     ItemFinished,
     PlanRefused,
     PluginCancelReceived,
-    PluginCleanup,
     PluginFailed,
     PluginSpawned,
     PluginStderr,
     PluginStopped,
     PluginWarning,
     TargetFinished,
-    TargetOpCancelled,
     TargetReady,
     TargetStarted,
     TargetUnreachableEvent,
@@ -43,7 +38,7 @@ from preflight.events import (
     status_word,
 )
 from preflight.warnings import named_text
-from preflight_tui.views.cancels import describe_step
+from preflight_tui.views.cancels import CancelStep, describe_step
 from preflight_tui.views.cells import aligned
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.console_advice import event_for_console
@@ -114,13 +109,7 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             if event.status == "failed" and (count := len(plain_lines(event.error))):
                 rows[-count] = rows[-count]._replace(kind="error")
             return rows
-        case (
-            CancelRequested()
-            | CancelSent()
-            | PluginCleanup()
-            | TargetOpCancelled()
-            | CancelFinished()
-        ):
+        case _ if isinstance(event, CancelStep):
             return [LogRow(ts, "cancel", describe_step(event))]
         case PluginCancelReceived():
             return [LogRow(ts, "cancel", f"{event.plugin} cancels its {event.op}")]
