@@ -9,6 +9,8 @@ from typing import cast
 
 import msgspec
 
+from preflight.project.nested import as_dict, as_list
+
 _Schema = Mapping[str, object]
 
 _MAX_DEPTH = 5  # schemas can be recursive
@@ -50,15 +52,14 @@ def allows_extra_params(schema: _Schema) -> bool:
 
 
 def _members(schema: _Schema, prefix: str, root: _Schema, depth: int) -> Iterator[Field]:
-    required = schema.get("required")
-    names = cast("list[object]", required) if isinstance(required, list) else []
-    for name, raw in _as_mapping(schema.get("properties")).items():
+    required = as_list(schema.get("required"))
+    for name, raw in as_dict(schema.get("properties")).items():
         member = _resolved(raw, root)
         path = f"{prefix}{name}"
         yield Field(
             name=path,
             type=_type_name(member, root),
-            required=name in names,
+            required=name in required,
             default=_json(member["default"]) if "default" in member else "",
             constraint=_constraint(member),
             description=str(member.get("description") or member.get("title") or ""),
@@ -119,8 +120,7 @@ def _range_text(schema: _Schema, low: str, high: str, unit: str = "") -> str:
 def _allowed_values(schema: _Schema) -> list[object]:
     if "const" in schema:
         return [schema["const"]]
-    values = schema.get("enum")
-    return cast("list[object]", values) if isinstance(values, list) else []
+    return as_list(schema.get("enum"))
 
 
 def _branches(schema: _Schema, root: _Schema) -> list[_Schema]:
@@ -133,18 +133,14 @@ def _branches(schema: _Schema, root: _Schema) -> list[_Schema]:
 
 def _resolved(schema: object, root: _Schema) -> _Schema:
     """Resolve a local ``$ref`` by one level, keeping its sibling keywords."""
-    mapping = _as_mapping(schema)
+    mapping = as_dict(schema)
     ref = mapping.get("$ref")
     if not isinstance(ref, str) or not ref.startswith("#/"):
         return mapping
     node: object = root
     for step in ref[2:].split("/"):
-        node = _as_mapping(node).get(step.replace("~1", "/").replace("~0", "~"))
-    return {**_as_mapping(node), **{key: value for key, value in mapping.items() if key != "$ref"}}
-
-
-def _as_mapping(value: object) -> _Schema:
-    return cast("_Schema", value) if isinstance(value, Mapping) else {}
+        node = as_dict(node).get(step.replace("~1", "/").replace("~0", "~"))
+    return {**as_dict(node), **{key: value for key, value in mapping.items() if key != "$ref"}}
 
 
 def _json(value: object) -> str:
