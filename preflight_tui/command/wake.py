@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentParser, ArgumentTypeError, Namespace
+from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.project.inventory.loader import find_project, select
 from preflight.wake import DEFAULT_BROADCAST, WakeResult, parse_broadcast, wake
-from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument
+from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, checked_by
 from preflight_tui.command.shared.printing import print_json, print_table
 
 
@@ -16,7 +16,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_targets_argument(parser)
     parser.add_argument(
         "--broadcast",
-        type=_broadcast,
+        type=checked_by(parse_broadcast),
         metavar="ADDRESS",
         help=f"send to ADDRESS[:PORT] (default: vars.wake_broadcast, or {DEFAULT_BROADCAST})",
     )
@@ -39,11 +39,3 @@ def _describe(result: WakeResult) -> str:
     if result.sent_to:
         return f"sent to {result.mac} ({result.source}) through {result.sent_to}"
     return result.error or "skipped: local target"
-
-
-def _broadcast(text: str) -> str:
-    try:
-        parse_broadcast(text)
-    except ValueError as exc:
-        raise ArgumentTypeError(str(exc)) from exc
-    return text

@@ -201,19 +201,19 @@ def add_rollout_flags(parser: ArgumentParser) -> None:
     add = parser.add_argument
     add(
         "--waves",
-        type=_checked_by(PARSERS["waves"]),
+        type=checked_by(PARSERS["waves"]),
         metavar="WAVES",
         help="apply in waves of these sizes or groups, such as 1,25%%,rest",
     )
     add(
         "--soak",
-        type=_checked_by(PARSERS["soak"]),
+        type=checked_by(PARSERS["soak"]),
         metavar="TIME",
         help="how long each wave must stay healthy (default: 0)",
     )
     add(
         "--max-failed",
-        type=_checked_by(PARSERS["max_failed"]),
+        type=checked_by(PARSERS["max_failed"]),
         metavar="N",
         help="halt the rollout when more than N targets, or N%%, have failed (default: 0)",
     )
@@ -360,7 +360,7 @@ def _warning_names(text: str) -> list[str]:
     return names
 
 
-def _checked_by(parse: Callable[[str], object]) -> Callable[[str], str]:
+def checked_by(parse: Callable[[str], object]) -> Callable[[str], str]:
     """Return an argument type for the texts that ``parse`` accepts."""
 
     def checked(text: str) -> str:
