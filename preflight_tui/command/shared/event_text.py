@@ -131,11 +131,8 @@ class TextView:
         self._waiting_tasks = 0
         self._partly_failed_tasks = 0
         self._ok_targets: set[str] = set()
-        self._dry_run = False
-        self._health_only = False
         self._script: OneTask | None = None
         self._actions = ActionTotals()
-        self._has_one_target = True
         self._waves = self._results.waves
         self._warnings = Warnings()
         self._shown_warnings: set[int] = set()  # by identity
@@ -315,8 +312,9 @@ class TextView:
         warning = self._warnings.add(event, self._names.of)
         if warning is None or self._quiet:
             return
-        is_complete = (self._has_one_target or not event.target) and not warning.repeats
-        if self._verbose or is_complete or (warning.comes_first and not self._dry_run):
+        has_one_target = len(self._results.run.targets) <= 1
+        is_complete = (has_one_target or not event.target) and not warning.repeats
+        if self._verbose or is_complete or (warning.comes_first and not self._results.is_check):
             self._shown_warnings.add(id(warning))
             task = f"{warning.task_name}: " if warning.task_name else ""
             self._write_event(event, ("warning", "warning"), ": ", task, warning.text)
@@ -351,11 +349,8 @@ class TextView:
         self._transfer_reports[key] += 1
 
     def _run_started(self, event: RunStarted) -> None:
-        self._dry_run = event.mode == "check"
         self._script = OneTask() if is_script(event) else None
-        self._has_one_target = len(event.targets) <= 1
-        mode = "check (nothing is changed)" if self._dry_run else "apply"
-        self._health_only = event.health_only
+        mode = "check (nothing is changed)" if self._results.is_check else "apply"
         mode = "health (nothing is changed)" if event.health_only else mode
         size = pluralize(len(event.targets), "target")
         retry_note = f", a retry of {event.retry_of}" if event.retry_of else ""
@@ -386,7 +381,7 @@ class TextView:
         self._write_event(event, position, name, " ", status, reason + seconds + restart + later)
         failed = event.status in ("failed", "ignored")
         has_preview = bool(event.changes or outlook.intent)
-        would_change = self._dry_run and event.status == "changed" and not has_preview
+        would_change = self._results.is_check and event.status == "changed" and not has_preview
         show_message = failed or would_change or event.status == "cancelled" or self._verbose
         show_message = show_message or event.reason == "not-as-reviewed"
         printed = self._last_output.pop((event.target, event.task), "")
@@ -456,11 +451,12 @@ class TextView:
 
     def _shows_changes(self, event: ItemFinished | TaskFinished) -> bool:
         """Return whether to print the event's diff."""
-        return (self._verbose or self._dry_run) and event.status == "changed"
+        return (self._verbose or self._results.is_check) and event.status == "changed"
 
     def _status_piece(self, status: str) -> tuple[str, str]:
         emphasized = status in ("failed", "cancelled")
-        return status.upper() if emphasized else status_word(status, dry_run=self._dry_run), status
+        word = status_word(status, dry_run=self._results.is_check)
+        return status.upper() if emphasized else word, status
 
     def _name_of(self, event: Event, task: str) -> str:
         """Return the name of another task of the event's target."""
@@ -472,7 +468,7 @@ class TextView:
         if len(details) > _MAX_DETAIL_LINES and not self._verbose:
             outlook = replace(outlook, details=[f"-v shows all {len(details)} lines of it"])
         self._show_diff(outlook_lines(changes, outlook, name_of))
-        if self._dry_run:
+        if self._results.is_check:
             self._write_detail(deletion_count(changes, outlook))
 
     def _show_diff(self, diff: list[Parts]) -> None:
@@ -541,12 +537,12 @@ class TextView:
         loose_errors = len(self._results.loose_errors.lines())
         errors = f"{pluralize(loose_errors, 'error')}; " if loose_errors else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
-        tasks = _format_counts(decided, dry_run=self._dry_run)
+        tasks = _format_counts(decided, dry_run=self._results.is_check)
         if self._waiting_tasks:
             tasks += f", {self._waiting_tasks} waiting"
-        if self._partly_failed_tasks and not self._dry_run:
+        if self._partly_failed_tasks and not self._results.is_check:
             tasks += f" ({self._partly_failed_tasks} changed only in part)"
-        counts = "" if self._health_only else f"tasks {tasks}; "
+        counts = "" if self._results.run.health_only else f"tasks {tasks}; "
         # The records of earlier releases call a target ok if the review only made it skip tasks.
         targets, refused = event.targets, len(self._ok_targets & self._not_as_reviewed)
         targets = replace(targets, ok=targets.ok - refused, refused=targets.refused + refused)
