@@ -59,14 +59,46 @@ _RUN_COMMAND = (
 def stopping() -> Scene:
     """Build a cancelled run in which two tasks have stopped and two are still stopping."""
     scene = Scene()
-    _cancelled_run(scene)
+    scene.start(TARGETS, TASKS)
+    for number, target in enumerate(TARGETS[:5]):
+        contact(scene, target, number)
+    run_first_tasks(scene, "web-001", 8)
+    scene.close("web-001")
+    for target, task in (("web-002", 4), ("web-003", 0), ("web-004", 5), ("db-01", 4)):
+        run_first_tasks(scene, target, task)
+        scene.begin(target, task, "apply" if task != 5 else "check")
+    scene.emit(CancelRequested(path="", by="operator"), 1.4)
+    _send_cancel(scene, "web-002", "t05", "signage_sync", 31)
+    _send_cancel(scene, "web-004", "t06", "tls_audit", 18, "check")
+    _send_cancel(scene, "db-01", "t05", "signage_sync", 29)
+    scene.emit(
+        TargetOpCancelled(
+            target="web-003", task="t01", op="exec", pid=8812, how="SIGTERM", elapsed_ms=11
+        ),
+        0.01,
+    )
+    scene.end("web-003", 0, "cancelled", after_s=0.001, reason="cancelled")
+    received = PluginCancelReceived(
+        target="db-01", task="t05", plugin="signage_sync", op_id=12, op="run_command"
+    )
+    scene.emit(received, 0.007)
+    scene.emit(
+        TargetOpCancelled(
+            target="db-01", task="t05", op="run_command", pid=9011, how="SIGTERM", elapsed_ms=140
+        ),
+        0.14,
+    )
+    scene.end("db-01", 4, "cancelled", after_s=0.25, reason="cancelled")
+    received = PluginCancelReceived(
+        target="web-002", task="t05", plugin="signage_sync", op_id=20, op="put_file"
+    )
+    scene.emit(received, 0.3)
     return scene
 
 
 def killed() -> Scene:
     """Build a cancelled run in which an unresponsive plugin was killed."""
-    scene = Scene()
-    _cancelled_run(scene)
+    scene = stopping()
     scene.end("web-002", 4, "cancelled", after_s=0.112, reason="cancelled")
     scene.emit(
         TargetOpCancelled(
@@ -121,43 +153,6 @@ def lost() -> Scene:
     scene.end("web-001", 0, "cancelled", after_s=0.01, reason="plugin_crashed", error=tail[-1])
     scene.emit(CancelFinished(path="web-001/t01", outcome="lost", elapsed_ms=214))
     return scene
-
-
-def _cancelled_run(scene: Scene) -> None:
-    scene.start(TARGETS, TASKS)
-    for number, target in enumerate(TARGETS[:5]):
-        contact(scene, target, number)
-    run_first_tasks(scene, "web-001", 8)
-    scene.close("web-001")
-    for target, task in (("web-002", 4), ("web-003", 0), ("web-004", 5), ("db-01", 4)):
-        run_first_tasks(scene, target, task)
-        scene.begin(target, task, "apply" if task != 5 else "check")
-    scene.emit(CancelRequested(path="", by="operator"), 1.4)
-    _send_cancel(scene, "web-002", "t05", "signage_sync", 31)
-    _send_cancel(scene, "web-004", "t06", "tls_audit", 18, "check")
-    _send_cancel(scene, "db-01", "t05", "signage_sync", 29)
-    scene.emit(
-        TargetOpCancelled(
-            target="web-003", task="t01", op="exec", pid=8812, how="SIGTERM", elapsed_ms=11
-        ),
-        0.01,
-    )
-    scene.end("web-003", 0, "cancelled", after_s=0.001, reason="cancelled")
-    received = PluginCancelReceived(
-        target="db-01", task="t05", plugin="signage_sync", op_id=12, op="run_command"
-    )
-    scene.emit(received, 0.007)
-    scene.emit(
-        TargetOpCancelled(
-            target="db-01", task="t05", op="run_command", pid=9011, how="SIGTERM", elapsed_ms=140
-        ),
-        0.14,
-    )
-    scene.end("db-01", 4, "cancelled", after_s=0.25, reason="cancelled")
-    received = PluginCancelReceived(
-        target="web-002", task="t05", plugin="signage_sync", op_id=20, op="put_file"
-    )
-    scene.emit(received, 0.3)
 
 
 def _cancelled_task() -> Scene:
