@@ -25,7 +25,7 @@ from preflight.project.nested import TextJoiner, texts_in
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts, read_template
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
-from preflight.project.templating.derived import DERIVING_FILTERS, DerivedSecrets
+from preflight.project.templating.derived import DerivedSecrets
 from preflight.project.templating.scope import has_template
 from preflight.project.templating.secret_names import secret_names
 from preflight.secrets import former
@@ -58,15 +58,15 @@ def mask_playbook_secrets(
     """
     if not vault.has_secrets:
         return ""
-    strings = _strings(plans, playbook)
+    named = secret_names(_strings(plans, playbook), vault.names)
     values: dict[str, str | bytes | None] = {}
     failures: dict[str, str] = {}
-    for name in sorted((secret_names(strings, vault.names) & vault.names) | vault.variable_names):
+    for name in sorted((named & vault.names) | vault.variable_names):
         try:
             values[name] = vault.value(name)
         except (ConfigError, PreflightError) as exc:
             failures[name] = str(exc)
-    if values and any(name in string for string in strings for name in DERIVING_FILTERS):
+    if values:
         derived = DerivedSecrets(lambda name: values.get(name, UNKNOWN), hide)
         _render_tasks(plans, playbook, derived)
     if failures:

@@ -7,9 +7,6 @@ from collections.abc import Callable
 from preflight.project.nested import texts_in
 from preflight.project.templating.scope import FindSecret
 
-DERIVING_FILTERS = ("b64decode", "from_json", "from_yaml", "regex_replace")
-"""The filters that report their input and output to a scope's ``on_derived``."""
-
 
 class DerivedSecrets:
     """Remembers the secrets that templates read, to recognise them as the input of a filter."""

@@ -9,7 +9,6 @@ import pytest
 from preflight import debug_log
 from preflight.engine import Engine, prepare
 from preflight.events.masking import MASK
-from preflight.project.templating.derived import DERIVING_FILTERS
 from preflight.request import Request
 from preflight.secrets.whole_playbook import mask_playbook_secrets
 
@@ -113,14 +112,20 @@ def test_missing_key_is_a_warning_if_the_run_needs_no_secret(tmp_path):
     assert masked(ready) == set()
 
 
-@pytest.mark.parametrize("name", DERIVING_FILTERS)
+DERIVATIONS = {
+    "b64decode": ("dmFsdWUtb2YtYg==", "near | b64decode"),
+    "from_json": ('{"token": "value-of-b"}', "(near | from_json).token"),
+    "from_yaml": ("token: value-of-b", "(near | from_yaml).token"),
+    "regex_replace": ("id:value-of-b", "near | regex_replace('^id:', '')"),
+    "regex_search": ("the-kiosk-in-hall-2/value-of-b/1", "near | regex_search('v.*b')"),
+    "split": ("the-kiosk-in-hall-2/value-of-b/1", "(near | split('/'))[1]"),
+    "urlsplit": ("https://id:value-of-b@127.0.0.1/", "near | urlsplit('password')"),
+}
+
+
+@pytest.mark.parametrize("name", DERIVATIONS)
 def test_what_a_filter_makes_of_a_secret(tmp_path, name):
-    source, expression = {
-        "b64decode": ("dmFsdWUtb2YtYg==", "near | b64decode"),
-        "from_json": ('{"token": "value-of-b"}', "(near | from_json).token"),
-        "from_yaml": ("token: value-of-b", "(near | from_yaml).token"),
-        "regex_replace": ("id:value-of-b", "near | regex_replace('^id:', '')"),
-    }[name]
+    source, expression = DERIVATIONS[name]
     task = echo(f"{{{{ facts.hostname }}}} {{{{ {expression} }}}}")
     ready = prepared(tmp_path, task, vars={"near": "secret:a"})
     (tmp_path / "a").write_bytes(pyrage.encrypt(source.encode(), [IDENTITY.to_public()]))
