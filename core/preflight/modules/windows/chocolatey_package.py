@@ -135,7 +135,7 @@ _MODULE = ChocolateyPackageModule()
 
 
 def _effects(args: Args) -> Effects:
-    claims = claims_on_each(args, "packages", "chocolatey", "name", "version")
+    claims = claims_on_each(args, "packages", "chocolatey", "id", "version")
     return Effects(reach="installation", claims=claims)
 
 

@@ -63,6 +63,7 @@ def test_destructive_conflict_is_an_error(problems, tasks):
         ([loop("hostname: {name: '{{ item }}'}")], "'name' of the machine"),
         ([loop("system_package: {packages: [{name: a1, version: '{{ item }}'}]}", "[1, 2]")], "a1"),
         ([loop("winget_package: {packages: [{id: A.B, version: '{{ item }}'}]}")], "of A.B"),
+        ([loop("chocolatey_package: {packages: [{id: vlc, version: 'v{{ item }}'}]}")], "of vlc"),
     ],
 )
 def test_other_conflict_is_a_warning(problems, tasks, message):
@@ -83,6 +84,8 @@ def test_other_conflict_is_a_warning(problems, tasks, message):
         [FILE, "{when: \"facts.os.family == 'linux'\", file: {dest: /a, content: y}}"],
         [loop("when: \"item == 'a'\", file: {dest: /a, content: '{{ item }}'}")],
         [loop("file: {dest: '/{{ target.name }}{{ item }}', content: '{{ item }}'}")],
+        ["{chocolatey_package: {packages: [{id: vlc}, {id: git, ensure: absent}]}}"],
+        [loop("chocolatey_package: {packages: [{id: '{{ item }}', version: '1{{ item }}'}]}")],
         [loop("user: {name: u, groups: ['{{ item }}']}")],
         [loop("sync: {remote_src: '/{{ item }}', dest: /films}")],
     ],
