@@ -156,7 +156,7 @@ def read_reviewed(path: Path) -> Request:
         )
     except OSError as exc:
         raise ConfigError(f"--reviewed {path}: {exc.strerror or exc}") from exc
-    except (msgspec.MsgspecError, UnicodeDecodeError) as exc:
+    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as exc:
         raise ConfigError(
             f"--reviewed {path} is not a review file from check --save: {exc}"
         ) from exc

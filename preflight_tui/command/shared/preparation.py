@@ -94,7 +94,7 @@ def _with_flag_warnings(prepared: Prepared, args: Namespace) -> Prepared:
 def _is_review(path: Path) -> bool:
     try:
         return os.path.isfile(path) and read_reviewed(path).review is not None
-    except (ConfigError, RecursionError):
+    except ConfigError:
         return False
 
 

@@ -95,6 +95,13 @@ def test_save_overwrites_only_review_files(preflight, tmp_path):
     assert err == "--save site.yml: exists and is not a review file: choose another name\n"
 
 
+@pytest.mark.parametrize("args", [("check", "site.yml", "--save"), ("apply", "--reviewed")])
+def test_deeply_nested_json_is_no_review(preflight, tmp_path, args):
+    (tmp_path / "deep.json").write_text('{"x":' + "[" * 100_000 + "]" * 100_000 + "}")
+    code, _, err = preflight(*args, "deep.json")
+    assert (code, "is not a review file" in err) == (2, True), err
+
+
 def test_check_fails_if_the_review_cannot_be_saved(preflight, tmp_path):
     env = in_folder(tmp_path, PYTHONDONTWRITEBYTECODE="1")  # bytecode would be truncated
     with full_disk(100):
