@@ -40,6 +40,14 @@ async def test_error_shows_hint_stderr_and_history(console: Opener) -> None:
 
 
 @pytest.mark.parametrize("screen", ["3", "4"])
+async def test_key_starts_the_plugin_from_another_pane(console: Opener, screen: str) -> None:
+    async with console(scene_lines("plugins"), keys=(screen, "end", "tab")) as ui:
+        await ui.sees("i start now")
+        await ui.press("i")
+        await ui.sees("Starting marker_file")
+
+
+@pytest.mark.parametrize("screen", ["3", "4"])
 async def test_key_starts_the_selected_plugin(console: Opener, screen: str) -> None:
     async with console(scene_lines("plugins"), keys=(screen,)) as ui:
         await ui.sees("i start now", "marker_file")

@@ -3,27 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import ClassVar
 
-from textual.binding import BindingType
-from textual.message import Message
-
-from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.views.parts import Parts
 
 
 class PluginList(ListPane):
     """A list of plugins whose selection follows its plugin when the order changes."""
-
-    BINDINGS: ClassVar[list[BindingType]] = bindings("plugins")
-
-    class InspectRequested(Message):
-        """The operator asked to start and inspect a plugin."""
-
-        def __init__(self, name: str) -> None:
-            super().__init__()
-            self.name = name
 
     def __init__(self, *, wrap: bool = True, id: str | None = None) -> None:
         super().__init__(selectable=True, header_rows=1, wrap=wrap, indent=2, id=id)
@@ -40,8 +26,3 @@ class PluginList(ListPane):
         selected = self.plugin
         self._names = names
         self.show(lines, names.index(selected) if selected in names else None)
-
-    def action_inspect(self) -> None:
-        """Request that the selected plugin be started."""
-        if self.plugin:
-            self.post_message(self.InspectRequested(self.plugin))

@@ -53,13 +53,10 @@ class CapabilitiesScreen(ConsoleScreen):
         """Show the plugin that was selected."""
         self._show_details()
 
-    def on_plugin_list_inspect_requested(self, message: PluginList.InspectRequested) -> None:
-        """Ask the engine to start a plugin."""
-        start_plugin(self.console_app, message.name)
-
     def action_inspect(self) -> None:
-        """Start the plugin, also while the table is hidden."""
-        self.query_one(PluginList).action_inspect()
+        """Ask the engine to start the selected plugin."""
+        if name := self.query_one(PluginList).plugin:
+            start_plugin(self.console_app, name)
 
     def _show_details(self) -> None:
         details = self.query_one("#details", ListPane)

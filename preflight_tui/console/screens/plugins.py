@@ -8,6 +8,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 
 from preflight_tui.console.engine_requests import start_plugin
+from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
 from preflight_tui.console.screens.base import ConsoleScreen
@@ -33,6 +34,7 @@ class PluginsScreen(ConsoleScreen):
 
     TAB = "plugins"
     KEY_CONTEXTS = ("plugins",)
+    BINDINGS = bindings("plugins")
 
     DEFAULT_CSS = """
     PluginsScreen #body { layout: horizontal; }
@@ -79,9 +81,10 @@ class PluginsScreen(ConsoleScreen):
         """Show the plugin that was selected."""
         self._show_details()
 
-    def on_plugin_list_inspect_requested(self, message: PluginList.InspectRequested) -> None:
-        """Ask the engine to start a plugin."""
-        start_plugin(self.console_app, message.name)
+    def action_inspect(self) -> None:
+        """Ask the engine to start the selected plugin."""
+        if name := self.query_one(PluginList).plugin:
+            start_plugin(self.console_app, name)
 
     def _show_details(self) -> None:
         details = self.query_one("#details", ListPane)
