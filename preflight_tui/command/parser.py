@@ -14,7 +14,7 @@ from preflight_tui.command.flag_groups import group_flags
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 _MAX_LISTED = 5  # commands named in an error message
 _DEFAULT_HINT = "\nWithout a command it opens the home screen of this folder's project."
@@ -212,7 +212,7 @@ def _foreign_flag_error(unknown: Sequence[str]) -> str:
         for name, command in _leaf_commands(COMMANDS)
         if flag in build_parser(command, name).options
     ]
-    listing = join_truncated(sorted(commands), _MAX_LISTED)
+    listing = first_few(sorted(commands), _MAX_LISTED)
     return f"{flag} does not apply here: it is for {listing}" if commands else ""
 
 

@@ -21,7 +21,7 @@ from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_out
 from preflight_tui.views.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.store import Store
 from preflight_tui.views.task_keys import enclosing_actions
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 _CANCEL_STATES = {
     "cancelled": State.CANCELLED,
@@ -397,7 +397,7 @@ def barrier_message(store: Store, number: int) -> str:
         for other, row in enumerate(store.grid.rows)
         if _is_behind_barrier(store, other, column)
     ]
-    return f"waiting for {join_truncated(names, _MAX_NAMES)}" if names else ""
+    return f"waiting for {first_few(names, _MAX_NAMES)}" if names else ""
 
 
 def _is_behind_barrier(store: Store, number: int, column: int) -> bool:

@@ -21,7 +21,7 @@ from preflight_tui.views.clock import parse_timestamp
 from preflight_tui.views.parts import Item, Part, Parts
 from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.search import Term, parse_query
-from preflight_tui.views.wording import join_truncated, pluralize
+from preflight_tui.views.wording import first_few, pluralize
 
 if TYPE_CHECKING:
     from preflight.history.target_history import Health, Result
@@ -338,7 +338,7 @@ def _pending_reasons(status: TargetStatus) -> Iterator[str]:
     if names:
         is_clear = state_of(status) is not State.FAILED  # an error may count the changes made
         title = pluralize(len(names), "change") if is_clear else "still to do"
-        yield f"{title}: {join_truncated(names, _MAX_NAMED_TASKS)}"
+        yield f"{title}: {first_few(names, _MAX_NAMED_TASKS)}"
 
 
 def describe(uncertainty: Uncertainty, now: float) -> str:

@@ -25,7 +25,7 @@ from preflight_tui.views.script_listing import ScriptListing
 from preflight_tui.views.variant_text import Room, deletion_total, exception_lines, sample_note
 from preflight_tui.views.variants import Comparer, Comparison
 from preflight_tui.views.warnings import RunWarning
-from preflight_tui.views.wording import join_truncated, most_of, pluralize
+from preflight_tui.views.wording import first_few, most_of, pluralize
 
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+.!|~&@:-])")
 
@@ -49,7 +49,7 @@ class _Limits(NamedTuple):
     """Whether to list each distinct diff, and the steps of an action that change nothing now."""
 
     def targets(self, names: Sequence[str]) -> str:
-        return escape(join_truncated(names, self.names))
+        return escape(first_few(names, self.names))
 
     def machines(self, names: Sequence[str], fleet: Sequence[str]) -> str:
         most = "" if self.in_full else most_of(names, fleet, self.names)
@@ -240,7 +240,7 @@ def _conditional_item(
 ) -> str:
     text = escape(headline(group.outlook, name_of))
     if group.outlook.deletes:
-        paths = escape(join_truncated(group.outlook.deletes, limits.lines))
+        paths = escape(first_few(group.outlook.deletes, limits.lines))
         text += f"; {deletion_count([], group.outlook)}: {paths}"
     if details := detail_lines(group.outlook):
         text += "\n\n" + limits.block(details) + "\n"

@@ -10,7 +10,7 @@ from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.views.diff import diff_lines, visible
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain, plain_lines
-from preflight_tui.views.wording import join_truncated, pluralize
+from preflight_tui.views.wording import first_few, pluralize
 
 NameOf = Callable[[str], str]
 """Returns the name of a task, given its key."""
@@ -44,7 +44,7 @@ def detail_lines(outlook: Outlook) -> list[str]:
 
 
 def task_list(tasks: Sequence[str], name_of: NameOf) -> str:
-    return one_line(join_truncated([name_of(task) for task in tasks], _MAX_NAMES))
+    return one_line(first_few([name_of(task) for task in tasks], _MAX_NAMES))
 
 
 def earlier_tasks(outlook: Outlook, name_of: NameOf) -> str:
@@ -62,7 +62,7 @@ def headline(outlook: Outlook, name_of: NameOf) -> str:
         return ""
     text = f"after {earlier_tasks(outlook, name_of)}: {one_line(outlook.intent)}"
     if outlook.behind_links:
-        paths = one_line(join_truncated(outlook.behind_links, _MAX_NAMES))
+        paths = one_line(first_few(outlook.behind_links, _MAX_NAMES))
         text += f"; that is then {paths}, whose diff is not yet known"
     if outlook.may_delete:
         text += f"; {DELETES_UNLISTED}"

@@ -12,7 +12,7 @@ from preflight_tui.views.parts import Parts, label
 from preflight_tui.views.plugins import SYMBOLS, Instance, Plugins
 from preflight_tui.views.reasons import explain
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import from_here, join_truncated, pluralize
+from preflight_tui.views.wording import first_few, from_here, pluralize
 
 HINTS = {
     "plugin_start": "after a fix, try it with preflight plugin info <name>",
@@ -104,7 +104,7 @@ def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
     lines: list[Parts] = [[(f"{symbol} {instance.headline or status}", style)]]
     if targets := sorted(plain(other.target) for other in group if other.target):
         heading = pluralize(len(targets), "machine") if len(targets) > 1 else "machine"
-        lines.append(label(heading, [(join_truncated(targets, _SHOWN_TARGETS), "bold")]))
+        lines.append(label(heading, [(first_few(targets, _SHOWN_TARGETS), "bold")]))
     if instance.error:
         error = instance.error.replace(f": {instance.headline}", "")
         error = error.removesuffix(f"; {instance.headline}")

@@ -23,7 +23,7 @@ from preflight_tui.views.variant_text import (
 )
 from preflight_tui.views.variants import Comparer, Comparison, Variant
 from preflight_tui.views.warnings import RunWarning
-from preflight_tui.views.wording import join_truncated, most_of, pluralize
+from preflight_tui.views.wording import first_few, most_of, pluralize
 
 _MAX_NAME_WIDTH = 32  # cells
 _MAX_VARIANTS = 6  # lines below a task
@@ -269,7 +269,7 @@ def _entry_summary(entry: ReviewLine, name_of: NameOf) -> str:
 def _diffstat(group: Difference) -> str:
     lines = [text for parts in diff_lines(group.changes) for text, _ in parts[:1]]
     added, removed = (sum(line.startswith(sign) for line in lines) for sign in "+-")
-    paths = join_truncated([change.path for change in group.changes], 1)
+    paths = first_few([change.path for change in group.changes], 1)
     return f"+{added} −{removed}  {plain(paths)}"
 
 

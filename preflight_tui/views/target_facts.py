@@ -15,7 +15,7 @@ from preflight_tui.views.console_advice import for_console
 from preflight_tui.views.fleet import ago
 from preflight_tui.views.parts import Part, Parts, label, text_of
 from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 if TYPE_CHECKING:
     from preflight.history.target_history import Result
@@ -108,7 +108,7 @@ def _health_lines(status: TargetStatus, now: float) -> Iterator[Parts]:
 
 def _uncertainty_line(uncertainty: Uncertainty, now: float) -> Parts:
     if uncertainty.cause in _TASK_LABELS and uncertainty.tasks:
-        tasks = plain(join_truncated([*uncertainty.tasks.values()], _MAX_NAMED_TASKS))
+        tasks = plain(first_few([*uncertainty.tasks.values()], _MAX_NAMED_TASKS))
         return _fact(_TASK_LABELS[uncertainty.cause], (tasks, ""), uncertainty.playbook)
     text = fleet.describe(uncertainty, now)
     if uncertainty.cause is Cause.MISSED:

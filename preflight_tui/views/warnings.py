@@ -11,7 +11,7 @@ import msgspec
 
 from preflight.events import Diagnostic, Event, PluginWarning, TargetFinished, TaskFinished
 from preflight.warnings import Warn, named_text
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 _MAX_NAMES = 5
 _MAX_TASKS = 2
@@ -46,11 +46,11 @@ class RunWarning(msgspec.Struct, kw_only=True):
     @property
     def task_name(self) -> str:
         """The names of the first few tasks that it concerns."""
-        return join_truncated(list(dict.fromkeys(filter(None, self.tasks.values()))), _MAX_TASKS)
+        return first_few(list(dict.fromkeys(filter(None, self.tasks.values()))), _MAX_TASKS)
 
     def describe(self, max_names: int = _MAX_NAMES) -> str:
         """Return the targets, the task and the text as one unsanitized line."""
-        targets = join_truncated(sorted(self.targets), max_names)
+        targets = first_few(sorted(self.targets), max_names)
         return ": ".join(filter(None, [targets, self.task_name, self.shared_text]))
 
 
@@ -149,7 +149,7 @@ class LooseErrors:
                 for text in _with_repeats_counted(list(dict.fromkeys(texts)), name):
                     targets.setdefault(text, {}).update({target: None} if target else {})
         return [
-            f"{join_truncated(list(names), _MAX_NAMES)}: {text}" if names else text
+            f"{first_few(list(names), _MAX_NAMES)}: {text}" if names else text
             for text, names in targets.items()
         ]
 

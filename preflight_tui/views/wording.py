@@ -6,7 +6,9 @@ import os
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from preflight.text import format_bytes as format_bytes  # for the screens, which import no engine
+# Offered to the screens, which import no engine.
+from preflight.system.listing import first_few as first_few
+from preflight.text import format_bytes as format_bytes
 
 FETCH_AS_ROOT = "to read as root, add --become"
 """The advice of ``fetch``, which the console replaces by a question."""
@@ -18,15 +20,9 @@ def pluralize(count: int, noun: str) -> str:
     return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
-def join_truncated(names: Sequence[str], limit: int) -> str:
-    """Join the first ``limit`` names and count the rest, as in ``a, b and 3 more``."""
-    more = f" and {len(names) - limit} more" if len(names) > limit else ""
-    return ", ".join(names[:limit]) + more
-
-
 def join_names(names: Sequence[str], limit: int) -> str:
-    """Like ``join_truncated``, but show one more name in place of "and 1 more"."""
-    return join_truncated(names, limit + 1 if len(names) == limit + 1 else limit)
+    """Like ``first_few``, but show one more name in place of "and 1 more"."""
+    return first_few(names, limit + 1 if len(names) == limit + 1 else limit)
 
 
 def most_of(machines: Collection[str], fleet: Sequence[str], max_names: int) -> str:

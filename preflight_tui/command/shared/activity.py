@@ -24,7 +24,7 @@ from preflight.events import (
     WaveChanged,
 )
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 QUEUED = "waiting for a turn"
 _CONNECTING = "connecting"
@@ -124,7 +124,7 @@ class Activity:
     def describe(self) -> str:
         """Return a text such as ``Fetch films on lobby-1, lobby-2``, or "" if nothing runs."""
         entries = [
-            f"{name} on {join_truncated([work.target for work in group], _MAX_NAMES)}"
+            f"{name} on {first_few([work.target for work in group], _MAX_NAMES)}"
             for name, group in self.by_name().items()
         ]
         if len(entries) > _MAX_NAMES:

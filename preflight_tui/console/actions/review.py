@@ -18,7 +18,7 @@ from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line
 from preflight_tui.views.states import State
 from preflight_tui.views.waves import describe_plan
-from preflight_tui.views.wording import join_truncated, pluralize
+from preflight_tui.views.wording import first_few, pluralize
 
 REVIEWED_NAME = "reviewed.json"
 _MAX_CONSEQUENCES = 5
@@ -54,7 +54,7 @@ def ask(app: Console) -> None:
     if if_needed:
         tasks = differences.user_tasks(filter(differences.approved_count, conditional))
         names = [task.name for task in tasks]
-        lines.append([(f"Only if needed: {one_line(join_truncated(names, 3))}.", "")])
+        lines.append([(f"Only if needed: {one_line(first_few(names, 3))}.", "")])
     project = app.options.run_folder.parent.parent.parent  # above .preflight/runs
     request = load_request(app.options.run_folder)
     if overrides := request.overrides:
@@ -66,7 +66,7 @@ def ask(app: Console) -> None:
     if len(consequences) > _MAX_CONSEQUENCES:
         lines.append([(f"and {len(consequences) - _MAX_CONSEQUENCES} more", "warning")])
     if checks := list(app.store.differences.health_checks):
-        lines += [[], [(f"Health checks: {one_line(join_truncated(checks, 3))}.", "")]]
+        lines += [[], [(f"Health checks: {one_line(first_few(checks, 3))}.", "")]]
     if (run := app.store.grid.run) is not None and run.rollout_of_apply is not None:
         lines += [[], [(f"In {describe_plan(run.rollout_of_apply)}.", "")]]
     others = without_released(find_active_runs(project, review.approved, dry_run=False))

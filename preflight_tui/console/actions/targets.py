@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 _MAX_NAMES = 8  # targets named in a dialog
 _HINT = "failed, changed, running, group:NAME, os:NAME, a machine, a task; !word excludes"
@@ -33,7 +33,7 @@ def set_filter(app: Console, text: str, rows: Sequence[int] = ()) -> None:
 
 def join_names(names: list[str]) -> str:
     """Join names for a dialog, truncating a long list."""
-    return join_truncated([plain(name) for name in names], _MAX_NAMES)
+    return first_few([plain(name) for name in names], _MAX_NAMES)
 
 
 def marked(app: Console) -> list[str]:

@@ -14,7 +14,7 @@ from preflight_tui.views.cells import fit_width
 from preflight_tui.views.fleet import masked_leaves
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line
-from preflight_tui.views.wording import join_truncated
+from preflight_tui.views.wording import first_few
 
 _MAX_OVERRIDE_WIDTH = 40
 
@@ -23,9 +23,7 @@ def describe_overrides(overrides: Sequence[str]) -> str:
     """List ``NAME=VALUE`` texts briefly, without passwords."""
     pairs = (text.partition("=")[::2] for text in overrides)
     texts = [f"{name}={value}" for pair in pairs for name, value in masked_leaves(*pair)]
-    return join_truncated(
-        [fit_width(one_line(text), _MAX_OVERRIDE_WIDTH).rstrip() for text in texts], 3
-    )
+    return first_few([fit_width(one_line(text), _MAX_OVERRIDE_WIDTH).rstrip() for text in texts], 3)
 
 
 def variable_notes(

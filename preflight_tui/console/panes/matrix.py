@@ -53,7 +53,7 @@ from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import APPEARANCES, RUNNING, State
 from preflight_tui.views.store import Store
-from preflight_tui.views.wording import join_truncated, pluralize
+from preflight_tui.views.wording import first_few, pluralize
 
 # Failed cells are reversed too, so the cursor fills its column or is underlined.
 _CURSOR = Style(reverse=True, bold=True)
@@ -217,7 +217,7 @@ class Matrix(Pane, can_focus=True):
             count = f" {arrow} {pluralize(len(positions), 'problem')} {where} "
             names = [self._names[self.order[at]] for at in positions]
             room = self._viewport.width // len(sides) - len(count)
-            text = fit_width(f" {join_truncated(names, _NAMED_PROBLEMS)}", room - 1)
+            text = fit_width(f" {first_few(names, _NAMED_PROBLEMS)}", room - 1)
             parts += [(count, "failed"), (f"{text} ", "error")]
         return parts or [(" no problems in the other rows", "muted")]
 

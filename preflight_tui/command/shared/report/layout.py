@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from preflight_tui.views.cells import cell_width
 from preflight_tui.views.parts import Parts, text_of
 from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import join_truncated, most_of
+from preflight_tui.views.wording import first_few, most_of
 
 INDENT = "    "
 _MORE_LINES = re.compile(r" *and (\d{1,9}) more lines")
@@ -55,7 +55,7 @@ class Layout:
         return [[*title, (f" {count}", "")], *self.wrap(below, "muted")]
 
     def names(self, targets: Sequence[str], limit: int) -> str:
-        return plain(join_truncated(targets, self.allowed(len(targets), limit)))
+        return plain(first_few(targets, self.allowed(len(targets), limit)))
 
     def allowed(self, count: int, limit: int) -> int:
         """Return how many of ``count`` things to show. A note never replaces just one."""
