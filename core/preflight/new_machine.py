@@ -7,18 +7,19 @@ import os
 import re
 from collections.abc import Sequence
 from pathlib import Path
-from typing import cast
 
 import msgspec
 
 from preflight.errors import ConfigError
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, find_project, merge_vars, read_project
+from preflight.project.nested import as_dict, as_list
 from preflight.project.parsing.source import parse_source
 from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.project.root import CONFIG_NAME
 from preflight.project.templating.scope import REFERENCE
+from preflight.project.variables import value_at
 from preflight.secrets.config_editor import append_entry, set_in_entry, set_value
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.prompts import Ask
@@ -164,14 +165,8 @@ def set_sudo_password(folder: Path, names: Sequence[str], reference: str) -> lis
 
 def _listed_hosts(config: object) -> list[object]:
     """Return the name in each entry of ``inventory.hosts``."""
-    entries = _field(_field(config, "inventory"), "hosts")
-    if not isinstance(entries, list):
-        return []
-    return [_field(entry, "name") for entry in cast("list[object]", entries)]
-
-
-def _field(mapping: object, key: str) -> object:
-    return cast("dict[str, object]", mapping).get(key) if isinstance(mapping, dict) else None
+    entries = as_list(value_at(config, ("inventory", "hosts")))
+    return [as_dict(entry).get("name") for entry in entries]
 
 
 def _edited(folder: Path, machine: NewMachine) -> tuple[bytes, Project]:

@@ -153,8 +153,6 @@ from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 
-_NAMED_FILES = 3
-
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.
 # Each script has its own folder, as one from a lost connection may still be running.
 _UNPACK = r"""
@@ -538,7 +536,7 @@ async def _check_layout(
     for depth in sorted({name.count("/") for name in dropped}):
         lost = sorted(matches(dropped, depth) - staying)
         if lost and len(matches(index, depth)) > len(staying):
-            names = first_few(lost, _NAMED_FILES)
+            names = first_few(lost)
             problem = f"strip_components leaves out {names} of {archive.name}"
             fix = f"if that is intended, add {names} to exclude; otherwise set it to {depth}"
             message = f"{problem}, which {params.dest} would lose: {fix}"

@@ -173,7 +173,7 @@ class Survey:
                 self.without_playbook.remove(target)
                 detail = (
                     "its health is not watched, because no playbook names it or has run on it: "
-                    f"check it once with its playbook, or set 'targets' in {first_few(possible, 3)}"
+                    f"check it once with its playbook, or set 'targets' in {first_few(possible)}"
                 )
                 if not self.observations[target].is_unreachable:
                     self.observations[target].gave_up(possible[0], detail)

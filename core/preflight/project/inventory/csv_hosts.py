@@ -35,7 +35,6 @@ _NAME_CELL = re.compile(r'(^|[,;\t])("|[^\S\t])*name("|[^\S\t])*($|[,;\t])', re.
 _ASSIGNMENT = re.compile(r"[^,;\t]*(=|:\s)")  # as in Ansible's "columns=id,name"
 _FORMULA_ERROR = re.compile(r"#(REF|N/A|NAME|VALUE|DIV/0|NUM|NULL|NV|WERT|BEZUG|ZAHL)[!?]?")
 _NUMBER = re.compile(r"(\d+([.,]\d+)?)?")
-# A decimal comma or an exponent. Longer runs of digits are more often a list, as in 80,443.
 _TOTALS_LABEL = re.compile(
     r"((grand |sub-?|sous-)?total(s|e|t| général| general)?|totaal|sum|summa|suma|somme|razem|итого"
     r"|count|anzahl|(ins)?gesamt|(gesamt|zwischen|teil)?(summe|ergebnis))( ?:.*| \(.*\))?",
