@@ -81,6 +81,9 @@ async def run_tasks(
             barrier="barrier" in task,
             ignore_errors="ignore_errors" in task,
             for_each=task.get("for_each"),
+            read_only="read_only" in task,
+            changed_when=task.get("changed_when"),
+            failed_when=task.get("failed_when"),
             timeout=task.get("timeout"),
             on_change=cast("list[str]", task.get("on_change", [])),
         )

@@ -458,7 +458,7 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
 
     ``root`` requires administrative privileges. ``remote`` forbids running on the controller.
     ``batchable`` means that the check is one short script whose result stays valid until the target
-    is changed, so the runner may prefetch it; a function decides by a task's params and folder.
+    is changed, so the runner may prefetch it; a function decides by a task's params.
     ``needs_elevation`` takes the module's name and a task's params, and returns whether a local
     Windows run must be elevated.
     """
@@ -466,7 +466,7 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     runtimes: frozenset[str] = frozenset({"posix-shell"})
     root: bool = False
     remote: bool = False
-    batchable: bool | Callable[[Args, Path], bool] = False
+    batchable: bool | Callable[[Args], bool] = False
     needs_elevation: Callable[[str, Args], bool] | None = None
     elevates: Callable[[], bool] = lambda: False  # whether a plugin supports become
 

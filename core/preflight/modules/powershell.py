@@ -31,7 +31,6 @@ import re
 import secrets
 import shlex
 from itertools import takewhile
-from pathlib import Path
 from typing import cast
 
 import msgspec
@@ -74,7 +73,7 @@ from preflight.modules.support.script_output import (
     only_line,
 )
 from preflight.modules.support.trial import Machine, Trial
-from preflight.project.playbook.model import OtherModule, is_builtin_action
+from preflight.project.playbook.model import OtherModule
 from preflight.warnings import Warn
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
@@ -349,11 +348,10 @@ def _always_changes(args: Args) -> bool:
     return all(args.get(guard) is None for guard in ("check_script", "check_file", "creates"))
 
 
-def _may_check_ahead(args: Args, folder: Path) -> bool:
-    """Our own guards only read. That of git-sync asks a server, which may take long."""
-    if args.get("check_script") is None and args.get("check_file") is None:
-        return args.get("creates") is not None
-    return is_builtin_action(folder) and folder.name != "git-sync"
+def _tests_only_a_path(args: Args) -> bool:
+    """A check script needs a process of its own and may take long, so it waits for its turn."""
+    has_check = args.get("check_script") is not None or args.get("check_file") is not None
+    return not has_check and args.get("creates") is not None
 
 
 def _effects(args: Args) -> Effects:
@@ -363,7 +361,7 @@ def _effects(args: Args) -> Effects:
 BUILTIN = Builtin(
     PowershellParams,
     ByRuntime(PowershellModule(), "powershell"),
-    Requirements(runtimes=EVERYWHERE, batchable=_may_check_ahead),
+    Requirements(runtimes=EVERYWHERE, batchable=_tests_only_a_path),
     validate=bind_powershell,
     sources=("file", "check_file"),
     check_sources=("check_file",),

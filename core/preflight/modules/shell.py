@@ -77,7 +77,6 @@ import re
 import shlex
 import signal
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Annotated, cast
 
 import msgspec
@@ -446,7 +445,7 @@ def _always_changes(args: Args) -> bool:
     return args.get("unless") is None and args.get("creates") is None
 
 
-def _tests_only_a_path(args: Args, _folder: Path) -> bool:
+def _tests_only_a_path(args: Args) -> bool:
     return args.get("unless") is None and args.get("creates") is not None
 
 

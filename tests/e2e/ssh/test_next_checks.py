@@ -125,3 +125,40 @@ async def test_hanging_check_that_nobody_needs_is_stopped(
     tasks = run("true"), run("true", on_change=["0"]), {"directory": {"path": str(folder)}}
     finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
     assert [task.status for task in finished] == ["changed", "changed", "ok"]
+
+
+@pytest.mark.parametrize("loop", [{}, {"for_each": [1]}], ids=["single", "loop"])
+@pytest.mark.parametrize("kind", ["read_only", "unless", "changed_when", "timeout"])
+async def test_on_change_task_that_ends_ok_discards_the_answer(
+    servers, folder, scripts, kind, loop
+):
+    database = f"{folder}/database"
+    player = f"touch {database} & wait"
+    waiting = {
+        "read_only": run(player, read_only=True),
+        "unless": {"shell": {"cmd": "false", "unless": ["sh", "-c", player]}},
+        "changed_when": run(player, changed_when="false"),
+        "timeout": run(player, changed_when="false", timeout=600),
+    }[kind]
+    seed = {"shell": {"cmd": "false", "creates": database}}
+    tasks = run("true"), waiting | loop | {"on_change": ["0"]}, seed
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert [task.status for task in finished] == ["changed", "ok", "ok"]
+
+
+async def test_failure_discards_the_answer(servers, folder, scripts):
+    failing = run(
+        f"mkdir {folder}/room; false", on_change=["0"], read_only=True, ignore_errors=True
+    )
+    tasks = run("true"), failing, {"shell": {"cmd": "false", "creates": f"{folder}/room"}}
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert [task.status for task in finished] == ["changed", "ignored", "ok"]
+
+
+async def test_checks_travel_with_a_command_that_ends_ok(servers, folder, scripts):
+    tasks = (
+        run(f"mkdir {folder}/room", changed_when="false"),
+        {"directory": {"path": f"{folder}/room"}},
+    )
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
+    assert ([task.status for task in finished], scripts.call_count) == (["ok", "ok"], 1)

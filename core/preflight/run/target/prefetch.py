@@ -1,13 +1,19 @@
 """Run the checks of upcoming tasks in the same round trip as the current one.
 
 A satisfied target then costs a few round trips instead of one per task. Only batchable checks are
-prefetched. A result is discarded after a failure, a barrier, or a change that overlaps its
-:attr:`CheckResult.footprint`. In practice, only a series of new files, new folders and registry
-values is kept. A loop is prefetched whole, or not at all.
+prefetched, and a loop whole or not at all. An answer waits for its task in one of two places: with
+the results of an earlier batch, or in the *next checks*, which have travelled with a change.
 
-A command that runs discards all results. So once a check has found a command due, later batches
-end with that command. If a change leaves the next task without a result, the batch of that task
-travels with the change.
+:meth:`CheckPrefetcher.task_ended` decides which answers are still good:
+
+- All, if the task was skipped, or needed nothing but a batchable check.
+- After a change: the checks that travelled with it, and the results outside its
+  :attr:`CheckResult.footprint`. In practice, those are new files, new folders and registry values.
+- None after anything else, such as a wait, a ``read_only`` command or a failure. A barrier
+  discards them before it starts.
+
+The footprint of a command is everything. So once a check has found a command due, later batches end
+with that command.
 """
 
 from __future__ import annotations
@@ -19,6 +25,7 @@ from itertools import chain, islice
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
+from preflight.events import Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, overlaps
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.interfaces.next_checks import NextChecks
@@ -72,6 +79,23 @@ class CheckPrefetcher:
         if inputs is not None and index not in self._prefetched:
             inputs.source_watch.reset()  # an earlier task may have built a source since
         return inputs
+
+    def task_ended(self, index: int, task_run: TaskRun, status: Status) -> None:
+        """Discard the answers that a task may have outdated. Its status alone does not tell."""
+        spec, context = self._plan.tasks[index], self._context
+        is_apply = not (context.dry_run or context.only_checks)
+        if is_apply and status not in ("ok", "changed", "skipped"):
+            self.invalidate()
+        elif task_run.has_reached_apply:
+            if status != "changed":  # somebody else may have made the change, and others with it
+                self._footprints.clear()
+            self.invalidate(index)
+        elif task_run.has_started and (
+            not self._is_batchable(spec) or (spec.on_change and is_apply)
+        ):
+            # It may have waited while the machine changed. That is no reason for smaller batches.
+            self._prefetched.clear()
+            self._next_checks = None
 
     def invalidate(self, changed_index: int | None = None) -> None:
         """Discard the results that may be stale; pass a task's index if it applied its change."""
@@ -202,7 +226,7 @@ class CheckPrefetcher:
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
                 return
-            # If an on_change task does run, it discards the prefetched results.
+            # If an on_change task does run, it discards all answers.
             if spec.key in self._plan.skipped_by_tag or spec.on_change:
                 continue
             if not self._is_batchable(spec):

@@ -77,7 +77,6 @@ class ReportedPass(TaskPass):
         is_untouched = status in ("ok", "skipped") and not task_run.report.has_changed
         if not (is_untouched or self.context.dry_run):
             self.may_have_changed = True
-            self._prefetcher.invalidate(index if status == "changed" else None)
         return status
 
     async def _stop_finished_plugins(self, index: int) -> None:

@@ -76,6 +76,7 @@ class TaskPass:
             review=self._review(context, inputs),
         )
         status = await self._perform(task_run, spec, index)
+        self._prefetcher.task_ended(index, task_run, status)
         if spec.register:
             self.context.results[spec.key] = self._result(task_run, spec, status)
         report = task_run.report

@@ -125,9 +125,7 @@ def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
     if spec.retries or spec.read_only or context.modules.is_plugin(spec.module):
         return False
     batchable = context.modules.requires(spec.module).batchable
-    if callable(batchable):
-        return batchable(spec.params, spec.folders(context.playbook)[0])
-    return batchable
+    return batchable(spec.params) if callable(batchable) else batchable
 
 
 class _PendingQuery:

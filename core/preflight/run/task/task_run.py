@@ -124,6 +124,7 @@ class TaskRun:
         self.report.lost_commands.update(lost_commands)
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
+        self._to_apply: set[int] = set()  # filled by the pipeline
         self._timer: asyncio.TimerHandle | None = None
         self.failure: PreflightError | None = None
 
@@ -202,9 +203,18 @@ class TaskRun:
         return False
 
     @property
+    def has_started(self) -> bool:
+        """Whether the task got as far as its check."""
+        return self._reporter is not None
+
+    @property
+    def has_reached_apply(self) -> bool:
+        """Whether its check passed an item on to the apply. The task may still end ``ok``."""
+        return bool(self._to_apply)
+
+    @property
     def is_empty_loop(self) -> bool:
-        has_run = self._reporter is not None
-        return self._inputs.items.is_loop and has_run and not self._inputs.items.indexes
+        return self._inputs.items.is_loop and self.has_started and not self._inputs.items.indexes
 
     def has_item(self, index: int, identity: str) -> bool:
         """Return whether the finished loop had an earlier run's item at the same index."""
@@ -396,6 +406,7 @@ class TaskRun:
             reporter=reporter,
             tell_rollout=self._tell_rollout,
             checks_after=self._checks and self._checks.after_change,
+            to_apply=self._to_apply,
         )
 
     def _start_timer(self, seconds: float) -> None:

@@ -345,3 +345,18 @@ async def test_every_item_reports_the_failure_of_its_batch(tmp_path: Path) -> No
     await run_tasks(BrokenTarget(), tmp_path, file_loop(tmp_path, 3), sink=events.append)
     items = [(event.status, event.error) for event in events if isinstance(event, ItemFinished)]
     assert items == [("failed", "the shell is gone")] * 3
+
+
+async def test_command_that_ends_ok_discards_the_results(tmp_path: Path) -> None:
+    first = guarded_touch(tmp_path / "a", tmp_path / "b") | {"changed_when": "false"}
+    assert (await run(tmp_path, first, guarded_touch(tmp_path / "b")))[0] == ["ok", "ok"]
+
+
+@pytest.mark.parametrize("dry_run", [False, True])
+async def test_waiting_loop_discards_the_results(tmp_path: Path, dry_run: bool) -> None:
+    """The new folder's footprint spares the result of the last task."""
+    first, last = ({"directory": {"path": str(tmp_path / name)}} for name in "ab")
+    waiting = {"shell": {"script": f"mkdir {tmp_path}/b & wait"}, "read_only": True}
+    waiting |= {"on_change": ["0"], "for_each": [1]}
+    statuses, _ = await run(tmp_path, first, waiting, last, dry_run=dry_run)
+    assert statuses == ["changed", "ok", "ok"]
