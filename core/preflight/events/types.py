@@ -47,6 +47,7 @@ class Diagnostic(Event, frozen=True, kw_only=True, tag="diagnostic"):
 
     ``code`` is the name of a warning, also if the project has made it an error.
     ``is_own_commit``: a ``newer_commit`` was applied from the very checkout that now lacks it.
+    ``is_advisory``: it stays a warning even if the project has made its name an error.
     """
 
     level: Literal["info", "warning", "error"]
@@ -54,6 +55,7 @@ class Diagnostic(Event, frozen=True, kw_only=True, tag="diagnostic"):
     detail: str = ""
     code: str = ""
     is_own_commit: bool = False
+    is_advisory: bool = False
 
 
 Status: TypeAlias = Literal["ok", "changed", "skipped", "failed", "ignored", "cancelled"]
@@ -446,16 +448,35 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
 
 
 class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):
-    """What a target's note says about the rollouts of other checkouts. Times are starts of runs.
+    """What a target's note says about earlier rollouts. Times are starts of runs.
 
     ``broken_at`` says when one broke each target: this one, or another with a change that this one
-    still needs. ``passed_at`` says when one last left this target healthy, which closes earlier
-    halts. ``has_later_apply`` means that an apply has followed the halt in ``halted_at``.
+    still needs. ``passed_at`` says when one last left this target healthy.
+    ``has_later_apply`` means that an apply has followed the halt in ``halted_at``.
     """
 
     broken_at: dict[str, str] = {}
     passed_at: str = ""
     has_later_apply: bool = False
+
+
+class HaltNotice(msgspec.Struct, frozen=True, kw_only=True):
+    """How a rollout that stopped at the machine ``broke`` concerns a target.
+
+    ``held``: the ``tasks`` would give it the very change that broke that machine.
+    ``edited``: they would change it, but the change has been edited since, so it is not held.
+    ``broken``: it is that machine, and the ``tasks`` changed it.
+    ``unproven``: it is that machine, but the rollout only ended before its soak did.
+
+    ``tasks`` maps keys to names. ``applied`` is the rollout; a note of 0.8 lacks user and commit.
+    ``flags`` repeat its waves, soak and limit where the playbook differs, or are null if unknown.
+    """
+
+    kind: Literal["held", "edited", "broken", "unproven"]
+    broke: str
+    tasks: dict[str, str] = {}
+    applied: LastChange = LastChange()
+    flags: list[str] | None = None
 
 
 class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
@@ -464,7 +485,8 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     ``status``: ok, failed, unreachable, refused, cancelled or not_started. A dry run names the
     health checks that an apply would run, and has a digest of them for a review.
     ``last_change`` is set if the target has stored this run as its last change.
-    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout.
+    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout, and ``halts`` has
+    those that still concern it after this run, the oldest first.
     ``warning`` is the name of the warning, set to ``error``, that failed it outside any task.
     ``no_contact`` says why it is unreachable: ``offline`` or ``no_login``.
     """
@@ -478,6 +500,7 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     health_digest: str = ""
     last_change: LastChange | None = None
     noted_halts: NotedHalts | None = None
+    halts: list[HaltNotice] = []
     warning: str = ""
     no_contact: str = ""
 

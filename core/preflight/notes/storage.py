@@ -57,6 +57,17 @@ class Due(msgspec.Struct, frozen=True, order=True):
     run: str
 
 
+class Origin(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Who rolled out which commit, and with which options, as they would be typed."""
+
+    user: str = ""
+    commit: str = ""
+    has_edits: bool = False
+    waves: str = ""
+    soak: str = ""
+    max_failed: str = ""
+
+
 class Halt(msgspec.Struct, frozen=True, kw_only=True):
     """The rollout ``run`` broke ``target``, and halted before it reached the note's own target."""
 
@@ -64,7 +75,11 @@ class Halt(msgspec.Struct, frozen=True, kw_only=True):
     target: str
     tasks: frozenset[str]  # that changed it
     digest: str  # of all those tasks together, so that no single value can be guessed from it
-    suspects: frozenset[str]  # those that no healthy target got
+    suspects: frozenset[str]  # those that no healthy target got, and that have not run here since
+    # Releases before 0.9 neither write nor keep the following.
+    origin: Origin | None = None
+    own_digest: str = ""  # with this target's variables, in case ``target`` leaves the inventory
+    has_gone_on: bool = False  # an apply has since passed here, without waiting for ``target``
 
 
 class Note(msgspec.Struct, frozen=True, kw_only=True):
@@ -81,6 +96,7 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     passed_at: str = ""  # that rollout left the target healthy
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy
     broken_by: str = ""  # the id of that run
+    broken_origin: Origin | None = None  # of that run, since 0.9
 
 
 def decode_note(text: str) -> Note:
