@@ -55,6 +55,7 @@ or a command with a guard. An ``action``, such as a restart, can do so only in p
 """
 
 EVERYTHING: Resource = ()
+ENVIRONMENT_FILE = path_resource("/etc/environment")
 
 
 class Touch(NamedTuple):
@@ -129,6 +130,8 @@ class Effects(NamedTuple):
     """Whether its change can alter nothing that exists, even if that appeared after the check."""
     is_single_file: bool = False
     """Whether its path is a file or a link, so that a deletion takes nothing else with it."""
+    alters_accounts: bool = False
+    """Whether it can change what a process gets from its account, such as the groups."""
     task: Planned | None = None
     """Whose effects these are. Only ``TaskContext.planned_effects`` sets it."""
 
@@ -144,6 +147,12 @@ class Effects(NamedTuple):
     @property
     def reads(self) -> list[Touch]:
         return [touch for touch in self.touches if touch.verb == "reads"]
+
+    @property
+    def outdates_shells(self) -> bool:
+        """Whether a POSIX shell that starts after the change may get other groups or variables."""
+        named = (change for change in self.changes if change.resource != EVERYTHING)
+        return self.alters_accounts or any(reaches(change, ENVIRONMENT_FILE) for change in named)
 
     def with_resources(self, resources: Iterable[Resource]) -> Effects:
         """Add the ``resources`` that a check has named. They change like the declared ones."""

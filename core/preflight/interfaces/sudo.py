@@ -1,4 +1,4 @@
-"""How a transport gets a sudo password when it has none that works."""
+"""How a transport gets a sudo password when it has none that works, and when to run sudo anew."""
 
 from __future__ import annotations
 
@@ -31,4 +31,13 @@ class UsesSudo(Protocol):
 
     def ask_for_sudo_with(self, source: PasswordSource) -> None:
         """Use ``source`` when sudo wants a password. Call this before connecting."""
+        ...
+
+
+@runtime_checkable
+class KeepsSudoShells(Protocol):
+    """A target that reuses the shells that sudo has started, with their groups and environment."""
+
+    def outdate_sudo_shells(self) -> None:
+        """Have each one replaced before its next use. If that fails, the old one goes on."""
         ...

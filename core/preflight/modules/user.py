@@ -585,7 +585,7 @@ def _effects(args: Args) -> Effects:
     touches += on_path("tests", args.get("home"))
     groups = "groups" if args.get("only_groups") is True else ""
     claims = claims_on(args, "user", "name", f"home shell uid group {groups}")
-    return Effects(touches, reach="installation", claims=claims)
+    return Effects(touches, reach="installation", claims=claims, alters_accounts=True)
 
 
 BUILTIN = Builtin(

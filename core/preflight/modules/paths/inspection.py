@@ -11,7 +11,7 @@ from stat import S_ISGID
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
-from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
+from preflight.interfaces.effects import CHANGES_ANYTHING, ENVIRONMENT_FILE, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import Resource, name_resource, path_resource
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
@@ -229,6 +229,8 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     def footprint_of_creation(self) -> Touch:
         """What creating the path changes: just one name, if it is new and its folder exists."""
         if self.exists or self.missing_parents:
+            return CHANGES_ANYTHING
+        if ENVIRONMENT_FILE in self.resources:  # later checks need a shell with its variables
             return CHANGES_ANYTHING
         return Touch("writes", name_resource(self.real_path.rpartition("/")[2]))
 

@@ -104,6 +104,10 @@ MODULE_HINTS = by_name(
         "wait_for_connection": f"remove it: 'reboot' waits itself{Advice.WAIT_FOR_TARGETS}",
     }
 )
+_RESET_CONNECTION = (
+    "remove it: tasks with 'become' get new groups and /etc/environment by themselves; for other "
+    "tasks, or after a script, see 'preflight help reset_connection'"
+)
 _NO_EQUIVALENT = "this Ansible module has no equivalent: use 'shell', 'powershell' or a plugin"
 _WITHOUT_EQUIVALENT = frozenset(
     {"alternatives", "debconf", "find", "known_hosts", "modprobe", "pip", "snap", "uri"}
@@ -193,6 +197,8 @@ def module_hint(key: str, builtins: Builtins, params: object = None) -> str:
     """Return what to use instead of an Ansible module, or "" if ``key`` is not one."""
     is_qualified = key.startswith(_COLLECTIONS)
     name = key.rpartition(".")[2] if is_qualified else key
+    if (name, params) == ("meta", "reset_connection"):
+        return _RESET_CONNECTION
     portable = name.removeprefix("win_")
     declared = equivalents(builtins)
     for candidate in (name, portable):

@@ -45,6 +45,7 @@ class CheckedItem(NamedTuple):
     predecessors: Collection[int] = ()
     reusable_state: object = None
     may_be_outdated: bool = False
+    outdates_shells: bool = False
 
 
 class ItemScheduler:
@@ -83,6 +84,7 @@ class ItemScheduler:
         self._checked: dict[int, CheckedItem] = {}
         self._kept_states = 0
         self.started: set[int] = set()  # the items whose apply may have begun
+        self.outdates_shells = False  # whether one of them does; see Effects
 
     async def check(self, report: OnItemResult) -> None:
         """Check every item whose condition holds."""
@@ -186,6 +188,7 @@ class ItemScheduler:
             predecessors=predecessors,
             reusable_state=None if predecessors else self._keep_state(result),
             may_be_outdated=bool(predecessors) or may_be_created,
+            outdates_shells=declared.with_resources(resources).outdates_shells,
         )
         return replace(result, provisional=bool(predecessors))
 
@@ -207,6 +210,7 @@ class ItemScheduler:
                 if index in finished:  # the others were in an earlier window
                     await finished[index].wait()
             self.started.add(item.index)
+            self.outdates_shells |= checked.outdates_shells
             await apply_item(item, checked)
             finished[item.index].set()
 

@@ -29,6 +29,7 @@ from preflight.interfaces.module import (
     check_item,
 )
 from preflight.interfaces.next_checks import NextChecks
+from preflight.interfaces.sudo import KeepsSudoShells
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.item_reporter import ItemReporter
@@ -78,6 +79,9 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
+            finally:  # even a change that fails may be half made
+                if target := self._target_with_old_shells():
+                    target.outdate_sudo_shells()
             await self.journal.inspect_failures(self.scheduler.context_for)
             self.reporter.end_phase()
             await self.review.confirm()
@@ -89,6 +93,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             await self.journal.note_late_edit()
         self._fail_for_warnings()
         return self.reporter.finish()
+
+    def _target_with_old_shells(self) -> KeepsSudoShells | None:
+        """Return the target if later tasks, and their checks, need new shells on it."""
+        target = self.ctx.target
+        if not self.scheduler.outdates_shells or target.info.runtime_kind == "windows-powershell":
+            return None
+        return target if isinstance(target, KeepsSudoShells) else None
 
     async def _write_notes(self) -> None:
         if notes := self.ctx.transfers.pending_notes.pop(self.ctx.target.name, None):
@@ -132,7 +143,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                     self._applied(ItemResult(index=item.index, failure=error))
                     return
             is_last = len(self.scheduler.started) == len(self.to_apply)
-            next_checks = self.checks_after(ctx) if self.checks_after and is_last else None
+            may_carry = is_last and not self._target_with_old_shells()
+            next_checks = self.checks_after(ctx) if self.checks_after and may_carry else None
             await apply_item(
                 item,
                 self.module,

@@ -34,7 +34,7 @@ from preflight.targets.posix.kill import (
     strongest_signal,
 )
 from preflight.targets.posix.shell import RUN, assignment, boot_text, new_token, operation_text
-from preflight.targets.posix.sudo import SudoHandshake, sudo_missing
+from preflight.targets.posix.sudo import SudoAuthLock, SudoHandshake, sudo_missing
 from preflight.targets.posix.work_shell import WorkShell, ignore
 from preflight.targets.transfer import describe_os_error
 
@@ -89,8 +89,10 @@ async def run_script(
 class LocalShell:
     """A work shell for the engine's short scripts, which saves starting a shell for each."""
 
-    def __init__(self, become: Become | None) -> None:
+    def __init__(self, become: Become | None, sudo: SudoAuthLock) -> None:
         self._become = become
+        self._sudo = sudo
+        self._generation = sudo.generation
         self._work = WorkShell()
         self._shell: _ShellProcess | None = None
         self._watcher: asyncio.Task[None] | None = None
@@ -138,21 +140,31 @@ class LocalShell:
         directory = os.stat(".")
         inherited = dict(os.environ), directory.st_dev, directory.st_ino
         current = self._work.usable and inherited == self._inherited
-        if current and self._shell is not None and not self._shell.process.has_exited():
-            return self._shell
-        await self.close()
-        work = self._work = WorkShell()
+        generation = self._sudo.generation
+        if not current or self._shell is None or self._shell.process.has_exited():
+            self._shell = await self._replace()
+        elif self._become and self._generation != generation:
+            await self._sudo.try_again(self._become, self._replace)
+        self._inherited, self._generation = inherited, generation
+        return self._shell
+
+    async def _replace(self) -> _ShellProcess:
+        """Start a new shell, and only then close the old one."""
+        work = WorkShell()
         boot = work.begin()
         shell = _ShellProcess("exec sh", {}, self._become, work.feed_stdout, work.feed_stderr)
-        self._shell, self._inherited = shell, inherited
-        self._watcher = asyncio.create_task(_watch_exit(shell, work))
+        watcher = asyncio.create_task(_watch_exit(shell, work))
         try:
             await shell.authenticate()
             shell.stdin.write(boot_text(boot.token))
             await boot.ended.wait()
-        except BaseException:
             await self.close()
+        except BaseException:
+            watcher.cancel()
+            with closing(shell):
+                await shell.shut_down()
             raise
+        self._work, self._shell, self._watcher = work, shell, watcher
         return shell
 
 

@@ -69,6 +69,10 @@ class LocalTarget:
         """See :class:`UsesSudo`."""
         self._sudo_source = source
 
+    def outdate_sudo_shells(self) -> None:
+        """See :class:`KeepsSudoShells`."""
+        self._sudo.generation += 1
+
     @property
     def info(self) -> TargetInfo:
         """The system that the probe identified."""
@@ -126,7 +130,8 @@ class LocalTarget:
         with closing(err), closing(out):
             if short and not stdin and self._pools is not None:
                 if become not in self._pools:
-                    self._pools[become] = ShellPool(partial(LocalShell, become), MAX_SHELLS)
+                    create = partial(LocalShell, become, self._sudo)
+                    self._pools[become] = ShellPool(create, MAX_SHELLS)
                 async with self._pools[become].borrow() as shell:
                     code = await shell.run(script, env, out.feed, err.feed, on_kill)
             else:

@@ -6,7 +6,7 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable
 
-from preflight.errors import Reason, TargetError
+from preflight.errors import PreflightError, Reason, TargetError
 from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import Become
 from preflight.targets.posix.shell import new_token
@@ -163,8 +163,10 @@ class SudoAuthLock:
 
     def __init__(self) -> None:
         self.accepted: set[Become] = set()
+        self.generation = 0
+        """Grows whenever the shells that sudo has started so far become outdated."""
         self._lock = asyncio.Lock()
-        self._rejected: dict[str, TargetError] = {}
+        self._rejected: dict[str, PreflightError] = {}
 
     async def authorize(
         self,
@@ -188,6 +190,19 @@ class SudoAuthLock:
                 raise
             password = await source.obtain(verify_with, exc, stored)
         return Become(user=become.user, password=password)
+
+    async def try_again(self, become: Become, attempt: Callable[[], Awaitable[object]]) -> bool:
+        """Return whether ``attempt`` succeeds. A task may have changed the accepted password."""
+        async with self._lock:
+            if become.password in self._rejected:
+                return False
+            try:
+                await attempt()
+            except PreflightError as exc:
+                if exc.reason is Reason.SUDO_AUTH_FAILED:
+                    self._rejected[become.password] = exc
+                return False
+        return True
 
     async def _verify(self, become: Become, attempt: Callable[[Become], Awaitable[object]]) -> None:
         """Run ``attempt`` alone the first time ``become`` is used, and remember the result."""

@@ -144,6 +144,10 @@ class PosixSession:
         closed = [shell.close() for pool in self._pools.values() for shell in pool.shells]
         await wait_at_most(_QUIT_S, *filter(None, closed))
 
+    def outdate_sudo_shells(self) -> None:
+        """See :class:`KeepsSudoShells`."""
+        self._sudo.generation += 1
+
     async def facts(self) -> dict[str, object]:
         return parse_facts(self.info, (await self.exec(FACTS)).text)
 

@@ -92,6 +92,7 @@ class RemoteShell:
         self.clock = TargetClock()
         self._connections = connections
         self._sudo = sudo
+        self._generation = sudo.generation
         self._heartbeat_s = heartbeat_s
         self._lock = asyncio.Lock()
         self._work = WorkShell()
@@ -206,7 +207,7 @@ class RemoteShell:
         sent = None
         with suppress(TimeoutError):
             async with asyncio.timeout(within_s), self._lock:
-                await self._ensure_open()
+                await self._ensure_open(may_be_outdated=True)
                 sent = self._cleanup = self._send(new_operation_id(), command, ignore, ignore)
                 await wait_unless(current_kill_event(), sent.ended.wait())
         return sent
@@ -287,17 +288,36 @@ class RemoteShell:
         self._work.usable = False
         self._channel.close()
 
-    async def _ensure_open(self) -> None:
+    async def _ensure_open(self, *, may_be_outdated: bool = False) -> None:
         await self._end_follower(UNWANTED_S)
         if self._cleanup is not None:
             await wait_at_most(_OPEN_S, self._cleanup.ended)
             self._finish(self._cleanup)
             self._cleanup = None
-        if not (self.pid and self._connections.is_open and self._work.usable):
+        generation = self._sudo.generation
+        if self.become and self._is_running and self._generation != generation:
+            if may_be_outdated:
+                return
+            await self._sudo.try_again(self.become, self._replace_work)
+        if not self._is_running:
             try:
                 await self._reopen()
             except TargetUnreachable:  # the first attempt may only have discovered the disconnect
                 await self._reopen()
+        self._generation = generation
+
+    @property
+    def _is_running(self) -> bool:
+        return bool(self.pid) and self._connections.is_open and self._work.usable
+
+    async def _replace_work(self) -> None:
+        """Start a new work shell, and only then let the old one exit."""
+        old_channel = self._channel
+        await self._open_work("")
+        if self._control is not None:
+            self._control.send(f"W {self.pid}")
+        if not self.temporary_paths:  # its exit would remove those of a running upload
+            old_channel.write_eof()  # the server closes it once no daemon writes to it
 
     async def _reopen(self) -> None:
         # The old channel stays open: closing it would send SIGPIPE to a daemon that writes to it.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 from preflight.errors import Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
 from preflight.interfaces.shares import using_shares
-from preflight.interfaces.sudo import PasswordSource
+from preflight.interfaces.sudo import KeepsSudoShells, PasswordSource
 from preflight.interfaces.target import (
     Account,
     Answer,
@@ -73,6 +73,11 @@ class SshTarget:
     def ask_for_sudo_with(self, source: PasswordSource) -> None:
         """See :class:`UsesSudo`."""
         self._sudo_source = source
+
+    def outdate_sudo_shells(self) -> None:
+        """See :class:`KeepsSudoShells`."""
+        if isinstance(self._session, KeepsSudoShells):
+            self._session.outdate_sudo_shells()
 
     @property
     def info(self) -> TargetInfo:

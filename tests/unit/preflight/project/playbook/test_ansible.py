@@ -129,6 +129,8 @@ def test_hints_for_variables_have_values(tmp_path):
         ("apt: {name: a}", "leaves out recommended packages"),
         ("system_package: {upgrade: dist}", "write `upgrade: true`"),
         ("pause: {seconds: 1}", "cmd: sleep"),
+        ("meta: reset_connection", "remove it: tasks with 'become' get new groups"),
+        ("ansible.builtin.meta: reset_connection", "'preflight help reset_connection'"),
         ("meta: end_host", "give the remaining tasks a 'when'"),
         ("apt_repository: {repo: a}", "/etc/apt/sources.list.d"),
         ("apt_repository: {repo: a}", "[signed-by=PATH]"),
