@@ -61,3 +61,53 @@ async def test_edits_list_entries(bench, machine, args, expected):
 async def test_rejects_other_references_to_itself(bench, args):
     with pytest.raises(ModuleError, match="refer to itself"):
         await bench.check("environment", name="Dirs", **args)
+
+
+def store(machine, of_machine, of_user):
+    """Change the stored environment, as an installer does. Only LITERAL is not expandable."""
+    keys = rf"{CONTROL_KEY}\Session Manager\Environment", r"HKEY_CURRENT_USER\Environment"
+    machine["registry"] = {
+        key: {
+            name: ["String" if name == "LITERAL" else "ExpandString", value]
+            for name, value in values.items()
+        }
+        for key, values in zip(keys, (of_machine, of_user), strict=True)
+    }
+
+
+@pytest.mark.parametrize(
+    ("name", "before", "in_session", "after", "expected"),
+    [
+        ("A", ({"A": "1"}, {}), "own", ({"A": "1", "B": "2"}, {}), "own"),
+        ("A", ({"A": "x"}, {}), "own", ({"A": "X"}, {}), "X"),
+        ("A", ({"A": "1"}, {"A": "u"}), "own", ({"A": "2"}, {"A": "u"}), "own"),
+        ("A", ({"A": "1"}, {"A": "u"}), "u", ({"A": "1"}, {}), "1"),
+        ("A", ({"A": "1"}, {}), "1", ({}, {}), None),
+        ("A", ({"A": "1"}, {}), "1", ({"A": "1"}, {"A": "%a%;2"}), "1;2"),
+        ("A", ({"A": "%B%", "B": "1"}, {}), "1", ({"A": "%B%", "B": "%C%", "C": "$&"}, {}), "$&"),
+        ("A", ({}, {}), "", ({"A": "%PROCESSOR_ARCHITECTURE% %NO%"}, {}), "AMD64 %NO%"),
+        ("LITERAL", ({}, {}), "", ({"LITERAL": "%B%", "B": "1"}, {}), "%B%"),
+        (
+            "Path",
+            ({"Path": "old;kept"}, {"Path": "user"}),
+            "venv;old;kept;user;last",
+            ({"Path": "new;kept;%B%", "B": "tool"}, {"Path": "user"}),
+            "venv;new;kept;tool;user;last",
+        ),
+    ],
+)
+async def test_session_gets_only_what_has_changed_in_the_stored_environment(
+    bench, machine, name, before, in_session, after, expected
+):
+    write = script("set-variable", "[Environment]::SetEnvironmentVariable($Params.n, $Params.v)")
+    read = "Send-PreflightResult @{ v = [Environment]::GetEnvironmentVariable($Params.n) }"
+    store(machine, *before)
+    await bench.target.call(write, {"n": name, "v": in_session})
+    store(machine, *after)
+    assert await bench.target.call(script("get-variable", read), {"n": name}) == {"v": expected}
+
+
+async def test_program_sees_stored_variables_unless_its_task_sets_them(bench, machine):
+    store(machine, {"FIRST": "stored", "SECOND": "stored"}, {})
+    await bench.apply("powershell", script='"$env:FIRST $env:SECOND"', env={"SECOND": "own"})
+    assert bench.output == [("out", "stored own")]

@@ -202,3 +202,19 @@ async def test_update_reuses_a_file_that_the_exhibit_has_open(wine, target, tmp_
         await release(target)
     assert 0 < sum(sent) < UPDATE_BYTES
     assert read_tree(wine.drive_c / "Show") == old | new
+
+
+async def test_follows_the_stored_environment(target):
+    read = "Send-PreflightResult @{ path = $env:Path; user = $env:USERNAME }"
+    before = await call(target, f"$env:Path = 'C:\\own;' + $env:Path; {read}")
+    install = r"""
+        $key = [Microsoft.Win32.Registry]::CurrentUser.CreateSubKey('Environment')
+        $key.SetValue('Path', '%TOOL%\bin', 'ExpandString')
+        $key.SetValue('TOOL', 'C:\%USERNAME%', 'ExpandString')
+        $key.SetValue('USERNAME', 'SYSTEM')
+    """
+    await call(target, install)
+    after = await call(target, read)
+    entries = after["path"].split(";")
+    assert set(entries) == {*before["path"].split(";"), rf"C:\{before['user']}\bin"} - {""}
+    assert (entries[0], after["user"]) == (r"C:\own", before["user"])

@@ -9,7 +9,7 @@ from importlib.resources import files
 from preflight.interfaces.target import Script
 
 _AGENT_PARTS = (
-    *("protocol", "temporary", "process-tree", "calls", "programs"),
+    *("protocol", "temporary", "process-tree", "environment", "calls", "programs"),
     *("pipes", "files", "parts", "requests", "loop"),
 )
 _OPTIONS = "-NoLogo -NoProfile -NonInteractive -ExecutionPolicy Bypass -OutputFormat Text"

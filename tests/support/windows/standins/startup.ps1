@@ -1,5 +1,5 @@
-# Runs before the agent. Replaces its kernel32 calls, and loads the other files of this directory
-# into the runspace of module scripts. The Wine tests run the real kernel32 code.
+# Runs before the agent. Replaces its kernel32 and registry calls, and loads the other files here
+# into the runspace of module scripts. The Wine tests run the real code.
 
 class StandInConsole {
     static [hashtable] GetParents() {
@@ -48,8 +48,25 @@ function Stop-StandInOperation {
     & ${function:Stop-Operation} @args
 }
 
+function Read-StandInVariables {
+    $file = "$env:STANDIN_MACHINE/state/registry.json"
+    $text = [IO.File]::Exists($file) ? [IO.File]::ReadAllText($file) : ''
+    if (-not $text.Contains('\Environment"')) { return }
+    $registry = ConvertFrom-Json $text -AsHashtable
+    $keys = @{
+        Machine = $registry['HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Control\Session Manager\Environment']
+        User = $registry['HKEY_CURRENT_USER\Environment']
+    }
+    foreach ($scope in 'Machine', 'User') {
+        foreach ($entry in ($keys[$scope] ?? @{}).GetEnumerator()) {
+            @{ Scope = $scope; Name = $entry.Key; Kind = $entry.Value[0]; Value = $entry.Value[1] }
+        }
+    }
+}
+
 # An alias takes precedence over the function that the agent defines later.
 ${alias:New-CallRunspace} = 'New-StandInRunspace'
+${alias:Read-StoredVariables} = 'Read-StandInVariables'
 ${alias:Stop-Operation} = 'Stop-StandInOperation'
 
 # Windows has no zombie processes.

@@ -3,9 +3,8 @@ param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: native
 
-# PATH is out of date if an earlier task has just installed Chocolatey.
 $candidates = @(Get-Command -Name choco.exe -CommandType Application -ErrorAction SilentlyContinue | ForEach-Object { $_.Path })
-foreach ($root in [Environment]::GetEnvironmentVariable('ChocolateyInstall', 'Machine'), "$env:ProgramData\chocolatey") {
+foreach ($root in $env:ChocolateyInstall, "$env:ProgramData\chocolatey") {
     if ($root) {
         $candidates += "$root\bin\choco.exe"
     }

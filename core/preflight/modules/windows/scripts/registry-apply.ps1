@@ -72,13 +72,4 @@ else {
 if ($Params.environment_scope) {
     # Removing a nonexistent variable makes .NET broadcast WM_SETTINGCHANGE.
     [Environment]::SetEnvironmentVariable('PREFLIGHT_NONE', [NullString]::Value, $Params.environment_scope)
-    # Programs of later tasks inherit the environment of this process.
-    foreach ($name in @($Params.remove) + @($Params.write | ForEach-Object { $_.name })) {
-        $stored = @('Machine', 'User' | ForEach-Object { [Environment]::GetEnvironmentVariable($name, $_) } | Where-Object { $_ })
-        $value = $stored[-1]
-        if ($name -eq 'Path') {
-            $value = $stored -join ';'
-        }
-        [Environment]::SetEnvironmentVariable($name, $value)
-    }
 }

@@ -60,7 +60,6 @@ class InstallerModule(StateModule[list[P], S]):
                 await remember_restart(ctx)
             else:
                 finished.append(package)
-            await ctx.call(script("refresh-path"), {})  # the next installer may need this program
         message = f"changed {len(pending)} packages"
         deadline = time.monotonic() + VERIFY_TIMEOUT_S
         while self.unmet(finished, state := await self.inspect(packages, ctx)):

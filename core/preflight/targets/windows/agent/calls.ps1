@@ -36,8 +36,11 @@ function Start-Call([string]$Op, [object]$Request) {
     if (-not $Agent.Runspace) {
         $Agent.Runspace = New-CallRunspace
     }
+    Update-Environment
     $state = $Agent.Runspace.SessionStateProxy
     $state.SetVariable('PreflightResult', '{}')
+    # A call that follows a change may be stopped at any moment: see batch.ps1.
+    $state.SetVariable('PreflightMayBeStopped', [bool]$Request.after)
     $state.SetVariable('PreflightScripts', $Scripts)
     $state.SetVariable('PreflightLogons', $Logons)
     $state.SetVariable('ErrorActionPreference', 'Stop')

@@ -15,6 +15,7 @@ function New-Source([IO.Stream]$From, [string]$Kind) {
 }
 
 function Start-Program([string]$Op, [object]$Request) {
+    Update-Environment
     $file = Save-Script "$Op.ps1" $Request.script
     $runner = Save-Script 'exec.ps1' $Scripts['exec']
     $info = New-Object Diagnostics.ProcessStartInfo

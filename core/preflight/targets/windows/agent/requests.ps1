@@ -52,6 +52,7 @@ function Read-Notes([string]$Prefix) {
 
 function Send-Hello([object]$Request) {
     $Agent.Token = $Request.token
+    Update-Environment
     $architecture = $env:PROCESSOR_ARCHITEW6432
     if (-not $architecture) {
         $architecture = $env:PROCESSOR_ARCHITECTURE
