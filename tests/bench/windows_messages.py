@@ -37,7 +37,21 @@ def prepare_settings(folder, server):
     write_project(folder, server, *tasks)
 
 
-JOBS = {"tutorial": (prepare_tutorial, (80, 15)), "settings": (prepare_settings, (28, 5))}
+def sign_in(machine):
+    """Load the kiosk's registry, as its sign-in does."""
+    root = rf"HKEY_USERS\{machine['accounts']['kiosk']}"
+    machine["registry"] |= {rf"{root}\{key}": data for key, data in machine.hive("kiosk").items()}
+
+
+SIGNED_IN = "nothing to change, signed in"
+# Each job has its phases, with their goals.
+JOBS = {
+    "tutorial": (
+        prepare_tutorial,
+        {"first apply": 80, "nothing to change, signed out": "none", SIGNED_IN: 20},
+    ),
+    "settings": (prepare_settings, {"first apply": 28, "nothing to change": 5}),
+}
 
 
 def describe(message):
@@ -59,7 +73,9 @@ def measure(name, *, trace):
     with tempfile.TemporaryDirectory() as temporary, wsman(Path(temporary) / "pc") as server:
         folder = Path(temporary)
         prepare(folder, server)
-        for phase, goal in zip(("first apply", "nothing to change"), goals, strict=True):
+        for phase, goal in goals.items():
+            if phase == SIGNED_IN:
+                sign_in(server.machine)
             messages = []
             server.shells.on_input = messages.append
             result = preflight(folder, "apply", "site.yml")

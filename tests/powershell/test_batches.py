@@ -68,6 +68,7 @@ def random_task(rng, root, *, windows):
         {"registry": key | {"values": [{"name": name, "ensure": "absent"}]}},
         {"registry": key | {"ensure": "absent"}},
         {"registry": {"path": r"HKCU:\Show", "user": "nobody", "values": {"A": 1}}},
+        *[{"registry": {"path": r"HKCU:\Show", "user": "kiosk", "values": {name: 1}}}] * 3,
     ]
     task = rng.choice(choices + (registry if windows else [{"shell": touch}]))
     loop = {"for_each": rng.choices(NAMES, k=rng.randint(1, 3))} if is_loop else {}
@@ -95,6 +96,7 @@ async def test_batching_changes_no_result(
 
     async def run(*, dry_run):
         machine.reset()
+        machine.add_default_profile()  # the account kiosk is signed out
         shutil.rmtree(root, ignore_errors=True)
         (root / "folder").mkdir(parents=True)
         (root / "file").write_text("x")
@@ -109,7 +111,9 @@ async def test_batching_changes_no_result(
             for event in events
             if isinstance(event, TaskFinished | ItemFinished)
         ]
-        return (results, read_tree(root), machine["registry"]), count_trips(target)
+        assert not machine["mounts"]
+        hives = machine["hive_loads"], [*map(machine.hive, profiles(machine))]
+        return (results, read_tree(root), machine["registry"], hives), count_trips(target)
 
     batched = [await run(dry_run=dry_run) for dry_run in (True, False)]
     for module in (prefetch, task_run):
@@ -119,6 +123,10 @@ async def test_batching_changes_no_result(
     assert [outcome for outcome, _ in batched] == [outcome for outcome, _ in plain]
     assert sum(trips for _, trips in batched) < sum(trips for _, trips in plain)
     assert {"changed", "cancelled"} <= {event.status for event in batched[1][0][0]}
+
+
+def profiles(machine):
+    return sorted(file.parent.name for file in machine.drive.glob("Users/*/NTUSER.DAT"))
 
 
 def timed_fields(event):

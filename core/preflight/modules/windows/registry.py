@@ -34,6 +34,7 @@ apply tries again, unless it follows a review or its rollout finds nothing else 
 
 If `user` is signed out, the task loads that account's registry file and unloads it afterwards, even
 in a dry run. If the user signs in while the file is loaded, Windows gives them a temporary profile.
+The file is loaded only in the task's own turn, so each such check costs a round trip.
 If a run is killed, the file may stay loaded. To unload it, run the playbook again or restart the
 machine.
 

@@ -15,6 +15,10 @@ Modules know nothing of this. :func:`check_batch` takes these steps:
 
 Any other request of a check runs on its own. If the batch times out or its output is incomplete,
 nothing of it is used, and the caller repeats the checks one by one.
+
+So a batch may be stopped at any moment, and must leave nothing behind. A call that would have to
+clean up, as after loading a registry hive, declines to run in it. Like a call that has failed, it
+is repeated alone in its task's turn, without the batch's time limit.
 """
 
 from __future__ import annotations
@@ -131,27 +135,27 @@ def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
 class _PendingQuery:
     """A check's first query, held until the batch has run."""
 
-    def __init__(self, *, is_ahead: bool) -> None:
+    def __init__(self) -> None:
         loop = asyncio.get_running_loop()
         self.query: asyncio.Future[Query] = loop.create_future()
         self.answer: asyncio.Future[Answer | None] = loop.create_future()
-        self._is_ahead = is_ahead
 
     async def submit(self, query: Query) -> Answer | None:
-        """Return the batch's answer, or ``None`` if the check must send the query itself.
-
-        A call that has failed is sent again for its exact error, but only in its task's turn.
-        """
+        """Return the batch's answer, or ``None`` if the check must send the query itself."""
         if self.query.done():
             return None
         self.query.set_result(query)
-        if (answer := await self.answer) is None and self._is_ahead:
+        if (answer := await self.answer) is None:
             raise _PostponedError
         return answer
 
 
 class _PostponedError(Exception):
-    """Ends a check that has to wait for its turn. No module catches it."""
+    """Ends a check that has to run alone. No module catches it."""
+
+
+class Postponed(ModuleError):
+    """The outcome of a check that ran ahead, and has to be repeated alone in its turn."""
 
 
 async def check_batch(
@@ -166,9 +170,14 @@ async def check_batch(
         return [await _check_or_error(batch[0], known, None)]
     try:
         async with asyncio.timeout(_TIMEOUT_S):
-            return await _run_batch(batch, known)
+            outcomes = await _run_batch(batch, known)
     except TimeoutError:
         return None
+    if outcomes is not None:
+        for index, prepared in enumerate(batch):
+            if isinstance(outcomes[index], Postponed) and not prepared.is_ahead:
+                outcomes[index] = await _check_or_error(prepared, None, None)
+    return outcomes
 
 
 async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
@@ -188,7 +197,7 @@ async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
 async def _run_batch(
     batch: Sequence[PreparedCheck], known: JoinBatch | None
 ) -> list[Outcome] | None:
-    requests = [_PendingQuery(is_ahead=prepared.is_ahead) for prepared in batch]
+    requests = [_PendingQuery() for _ in batch]
     hashes: list[str] = []
     answers: Sequence[Answer | None] | PreflightError | None
     async with asyncio.TaskGroup() as group:
@@ -218,7 +227,7 @@ async def _run_batch(
 
 
 async def _check_or_error(
-    prepared: PreparedCheck, join: JoinBatch, hashes: list[str] | None
+    prepared: PreparedCheck, join: JoinBatch | None, hashes: list[str] | None
 ) -> Outcome:
     ctx = replace(prepared.ctx, join_batch=join, batch_hashes=hashes)
     try:
@@ -226,7 +235,7 @@ async def _check_or_error(
     except PreflightError as exc:
         return exc
     except _PostponedError:
-        return ModuleError("the check must be repeated in its turn")
+        return Postponed("the check must be repeated in its turn")
 
 
 async def _send(
@@ -238,7 +247,7 @@ async def _send(
 
 
 async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[Answer | None] | None:
-    """Run calls in the Windows agent. One that fails has the answer ``None``."""
+    """Run calls in the Windows agent. One that fails or declines has the answer ``None``."""
     if not (calls := [query for query in queries if isinstance(query, Call)]):
         return [None] * len(queries)
     script = Script(name="batch", text=_batch_text(), uses=tuple(call.script for call in calls))
@@ -249,9 +258,9 @@ async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[An
         if exc.reason is Reason.INVALID_PARAMS:  # together they are too long
             return None
         raise
-    results = cast("list[Answer | None]", reply["results"])
+    results = cast("list[Answer | str | None]", reply["results"])
     _log.debug("batch of %d calls, %d failed", len(results), results.count(None))
-    answers = iter(results)
+    answers = (None if isinstance(result, str) else result for result in results)
     return [next(answers) if isinstance(query, Call) else None for query in queries]
 
 

@@ -39,6 +39,9 @@ function Use-UserKey([string]$User, [string]$Path, [scriptblock]$Action, [script
     if (Test-HiveLoaded $sid) {
         return & $Action 'HKEY_USERS' "$sid\$Path"
     }
+    if ($PreflightMayBeStopped) {
+        throw [OperationCanceledException]::new('a stop would leave the hive loaded')
+    }
     $mount = 'PreflightUserHive'
     $mutex = New-Object -TypeName System.Threading.Mutex -ArgumentList $false, "Global\$mount"
     $isOwner = $false
@@ -79,6 +82,8 @@ function Use-UserKey([string]$User, [string]$Path, [scriptblock]$Action, [script
             throw "cannot load $file ($failure)"
         }
         & $Action 'HKEY_USERS' "$mount$subKey"
+        # A cancel would abort an unload in the finally block. If it aborts this one, that one follows.
+        Dismount-Hive $mount
     }
     finally {
         try {

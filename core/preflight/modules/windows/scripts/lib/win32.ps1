@@ -2,6 +2,9 @@
 # in a session, as C# 5.
 function Get-NativeApi {
     if (-not ('Preflight.Win32' -as [type])) {
+        if ($PreflightMayBeStopped) {
+            throw [OperationCanceledException]::new('a stop would leave the files of the compiler')
+        }
         Add-Type -TypeDefinition @'
 using System;
 using System.ComponentModel;
