@@ -21,6 +21,16 @@ switch ($Step) {
         "$($system.Caption) $($version.DisplayVersion), build $($system.BuildNumber).$($version.UBR), $env:PROCESSOR_ARCHITECTURE"
         "language $(Get-UICulture), PowerShell $($PSVersionTable.PSVersion)"
     }
+    'expect-no-hive' {
+        $loaded = (Get-Item -LiteralPath 'Registry::HKEY_USERS').GetSubKeyNames()
+        if ($loaded -contains 'PreflightUserHive') {
+            throw "the registry of $env:TRIAL_ACCOUNT is still loaded"
+        }
+        if ($loaded -contains (Get-LocalUser | Where-Object { $_.Name -eq $env:TRIAL_ACCOUNT }).SID.Value) {
+            "$env:TRIAL_ACCOUNT is signed in, so no task had to load its registry."
+            exit $exitCannotRun
+        }
+    }
     'describe-defender' {
         $status = Get-MpComputerStatus
         $settings = Get-MpPreference

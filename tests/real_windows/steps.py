@@ -79,6 +79,16 @@ def apply_kiosk_again(trial):
     trial.expect(failures == {"0"}, f"no batch has run, or calls have failed in one: {failures}")
 
 
+def failed_task_leaves_no_hive_loaded(trial):
+    with trial.expecting_failure("ended with exit code 3"):
+        trial.apply("hive", "hive.yml")
+    trial.fixture("expect-no-hive", account=KIOSK)
+
+
+def next_task_sees_the_new_path(trial):
+    trial.apply("path", "path.yml", "-e", f"folder={trial.project / 'tools'}")
+
+
 def apply_actions(trial):
     _expect_no_failure(trial, trial.apply("actions", "actions.yml"))
 
@@ -212,6 +222,8 @@ STEPS = [
     create_standard_account,
     apply_kiosk,
     apply_kiosk_again,
+    failed_task_leaves_no_hive_loaded,  # before become, which signs the account in
+    next_task_sees_the_new_path,
     become,
     apply_bundle,
     cancel_process_tree,

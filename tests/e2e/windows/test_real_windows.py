@@ -24,7 +24,7 @@ from tests.support.windows.trials import PASSWORD, PlanningTrial, simulated_tria
 from tests.support.wine import ROOT, TIMEOUT_S, windows_path
 from tests.support.wine import wine as wine
 
-WINE_STEPS = [steps.become, steps.apply_bundle]
+WINE_STEPS = [steps.become, steps.apply_bundle, steps.next_task_sees_the_new_path]
 PLANNED_STEPS = [
     edge.edge_plays_sound_as_standard_account,
     *app_cycle.STEPS,
@@ -39,6 +39,7 @@ SIMULATED_STEPS = [
     steps.create_standard_account,
     steps.apply_kiosk,
     steps.apply_kiosk_again,
+    steps.failed_task_leaves_no_hive_loaded,
     steps.cancel_process_tree,
     steps.copy_from_share,
     steps.fetch_over_winrm,

@@ -1,5 +1,6 @@
 """The filters that are named as in Ansible."""
 
+import shutil
 import subprocess
 
 import pytest
@@ -102,6 +103,7 @@ def test_regex_replace_has_a_time_limit(monkeypatch):
         evaluate("('a' * 80 ~ '!') | regex_replace('^(a|aa)+$')")
 
 
+@pytest.mark.skipif(not shutil.which("sh"), reason="needs a POSIX shell")
 def test_quoted_text_survives_a_shell():
     script = f"printf %s {evaluate('awkward | quote')}"
     assert subprocess.check_output(["sh", "-c", script], text=True) == AWKWARD
