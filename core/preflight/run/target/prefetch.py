@@ -38,9 +38,11 @@ from preflight.run.review.task_review import TaskReview
 from preflight.run.task.check_batching import (
     MAX_BATCH,
     Outcome,
+    Postponed,
     PreparedCheck,
     TaskChecks,
     can_batch,
+    check_alone,
     check_batch,
     request_of,
 )
@@ -64,6 +66,7 @@ class CheckPrefetcher:
         self._context = context
         self._plan = plan
         self._prefetched: dict[int, list[CheckResult]] = {}  # by task, one for each item
+        self._postponed: set[int] = set()  # tasks that the last batch could not check at all
         self._resolved = resolved or {}
         self._due_commands: set[int] = set()  # as earlier checks found them; only a forecast
         self._batch_size = MAX_BATCH
@@ -142,7 +145,7 @@ class CheckPrefetcher:
         if index + 1 in self._prefetched:
             return None
         for position, own in islice(self._upcoming(index, MAX_BATCH, MAX_BATCH, ctx), 1):
-            if position not in self._prefetched:
+            if position not in self._prefetched and position not in self._postponed:
                 checks = chain(own, *self._batched_with(position, own).values())
                 return await request_of([_quiet(check, _ignore) for check in checks])
         return None
@@ -167,6 +170,8 @@ class CheckPrefetcher:
         outcomes: Sequence[Outcome] | None = self._prefetched.pop(index, [])
         if len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch):
             self._used += 1
+        elif index in self._postponed:
+            outcomes = [await check_alone(prepared) for prepared in batch]
         else:
             outcomes = await self._check_with_upcoming(index, batch)
         if outcomes and len(results := _results(outcomes)) == len(batch):
@@ -177,6 +182,7 @@ class CheckPrefetcher:
         self, index: int, batch: Sequence[PreparedCheck]
     ) -> Sequence[Outcome] | None:
         self._prefetched.clear()
+        self._postponed.clear()
         self._used = 0
         upcoming, ctx = self._batched_with(index, batch), batch[0].ctx
         self._batch_size = min(self._max_batch_size, self._batch_size * 4 + _MIN_BATCH)
@@ -197,7 +203,10 @@ class CheckPrefetcher:
         for position, ahead in upcoming.items():
             if follows_command and ctx.dry_run and not ctx.unapplied:
                 break  # these checks could not know that a command may install what they miss
-            results = _results(islice(remaining, len(ahead)))
+            of_task = list(islice(remaining, len(ahead)))
+            if all(isinstance(outcome, Postponed) for outcome in of_task):
+                self._postponed.add(position)
+            results = _results(of_task)
             if len(results) == len(ahead) and position not in noisy:
                 self._prefetched[position] = results
             follows_command = self._is_due(position, results)

@@ -176,8 +176,13 @@ async def check_batch(
     if outcomes is not None:
         for index, prepared in enumerate(batch):
             if isinstance(outcomes[index], Postponed) and not prepared.is_ahead:
-                outcomes[index] = await _check_or_error(prepared, None, None)
+                outcomes[index] = await check_alone(prepared)
     return outcomes
+
+
+async def check_alone(prepared: PreparedCheck) -> Outcome:
+    """Run a check in its task's turn, where only a cancel stops it."""
+    return await _check_or_error(prepared, None, None)
 
 
 async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
