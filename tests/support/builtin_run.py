@@ -84,6 +84,7 @@ async def run_tasks(
             read_only="read_only" in task,
             changed_when=task.get("changed_when"),
             failed_when=task.get("failed_when"),
+            always="always" in task,
             timeout=task.get("timeout"),
             on_change=cast("list[str]", task.get("on_change", [])),
         )

@@ -18,6 +18,7 @@ from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Become,
     ExecResult,
+    NextChecks,
     OnKill,
     OnLine,
     Source,
@@ -60,6 +61,7 @@ class CountedTarget(LocalTarget):
         keep_bytes: int = DEFAULT_KEEP_BYTES,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         assert not self.forbidden, script
         self.scripts.append(script)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import (
-    AsyncGenerator,
     Awaitable,
     Callable,
     Collection,
@@ -12,7 +11,7 @@ from collections.abc import (
     Mapping,
     Sequence,
 )
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple, Protocol, cast, runtime_checkable
 
@@ -29,7 +28,6 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import WarningGate, warning_event
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch
-from preflight.interfaces.next_checks import NextChecks, offering
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -41,6 +39,7 @@ from preflight.interfaces.target import (
     ExecResult,
     FolderTarget,
     KillReport,
+    NextChecks,
     Query,
     Script,
     ScriptTarget,
@@ -322,8 +321,9 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             if report.operation_id and not report.is_confirmed and not short:
                 self.on_lost_command(report.operation_id)
 
+        next_checks = await self._begin_request(is_change=is_change or stream)
         try:
-            async with self._request(is_change=is_change or stream):
+            with bind_kill_event(self.scope.kill):
                 return await self.target.exec(
                     script,
                     stdin=stdin,
@@ -333,6 +333,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
                     keep_bytes=keep_bytes,
                     become=self.become,
                     short=short,
+                    next_checks=next_checks,
                 )
         except CommandLostError as exc:
             if not short:
@@ -353,28 +354,34 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             answer = await self.join_batch(Call(script, params))
             if isinstance(answer, dict):
                 return answer
-        async with self._request(is_change=stream):
+        next_checks = await self._begin_request(is_change=stream)
+        with bind_kill_event(self.scope.kill):
             return await self.target.call(
                 script,
                 params,
                 on_line=self.output if stream else None,
                 on_kill=self.report_kill,
                 become=self.become,
+                next_checks=next_checks,
             )
 
-    @asynccontextmanager
-    async def _request(self, *, is_change: bool) -> AsyncGenerator[None]:
+    async def _begin_request(self, *, is_change: bool) -> NextChecks | None:
+        """Return the checks that may travel with a request. It outdates their earlier answer."""
         if not self.may_send:
             raise TargetError("this request has to wait for its turn")
-        async with offering(self.next_checks, is_change=is_change):
-            with bind_kill_event(self.scope.kill):
-                yield
+        if self.next_checks is None:
+            return None
+        self.next_checks.discard_answer()
+        if not is_change:
+            return None
+        await self.next_checks.prepare()
+        return self.next_checks
 
     @contextmanager
     def transfer(self, path: str) -> Generator[Meter]:
         """Limit the bandwidth of the uploads in the block, and report their progress."""
         if self.next_checks is not None:
-            self.next_checks.fetch = None  # the upload outdates their answer
+            self.next_checks.discard_answer()  # the upload outdates it
         meter = Meter(self.transfers, self.report_kill)
 
         def report(rate: float) -> None:
@@ -413,9 +420,11 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         if not (query and hasattr(self.target, "put_file_then")):  # isinstance is slow
             return await self.put_file(path, data, mode=mode)
         target = cast("ChainingTarget", self.target)
-        async with self._request(is_change=True):
-            with self.transfer(path):
-                return await target.put_file_then(path, data, query, mode=mode, become=self.become)
+        next_checks = await self._begin_request(is_change=True)
+        with self.transfer(path):
+            return await target.put_file_then(
+                path, data, query, mode=mode, become=self.become, next_checks=next_checks
+            )
 
     async def put_folder(self, path: str, source: str, names: Sequence[str]) -> None:
         """Write a new folder on the target; see :class:`FolderTarget`."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from types import TracebackType
 from typing import NamedTuple, Protocol, TypeAlias, runtime_checkable
 
@@ -164,11 +164,13 @@ class Machine(Protocol):
         keep_bytes: int = DEFAULT_KEEP_BYTES,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         """Run ``script`` in the target's native shell. A non-zero exit code does not raise.
 
         ``short`` marks an internal script that leaves no child behind, which saves the cost of a
         process group. If ``become`` fails, raises ``TargetError`` with a ``sudo-…`` reason.
+        A transport may send the ``next_checks`` along, or ignore them.
 
         Lines arrive live and in order per stream. An unterminated line that stays idle, such as a
         prompt, arrives in two parts.
@@ -267,12 +269,20 @@ class ChainingTarget(Protocol):
     """A remote target on which a write and its verification can share a round trip."""
 
     async def put_file_then(
-        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+        self,
+        path: str,
+        data: Source,
+        query: Query,
+        *,
+        mode: int | None,
+        become: Become | None,
+        next_checks: NextChecks | None = None,
     ) -> Answer | None:
         """Write a file as :meth:`Machine.put_file` does, then try ``query``.
 
         Returns ``None`` if that failed or was not run; the caller then runs it separately. On
         Windows it runs too early if another program delays the write by holding the file open.
+        The ``next_checks`` may follow the query.
         """
         ...
 
@@ -302,6 +312,43 @@ Query = str | Call
 Answer = ExecResult | dict[str, object]
 """The result of a POSIX script, or of a call."""
 
+UNWANTED_S = 2.0
+"""How long another request waits for checks whose answer was discarded, before it stops them."""
+
+Fetch = Callable[[], Awaitable[Answer | None]]
+"""Waits for the answer, which is ``None`` after any failure. A cancel stops the checks."""
+
+
+class NextChecks:
+    """Checks that travel with a change, so that they cost no round trip of their own.
+
+    1. The runner gives one of these to a task's last apply. ``prepare`` returns the query that the
+       next task will send, if there is one.
+    2. The task's context passes it to the transport with each request that makes a change.
+    3. The transport sends the query right behind that request. The target runs it after the change,
+       and answers separately, so a check that hangs does not hold back the change's result.
+    4. The next task's check runs as always. If it sends that very query, it gets the answer.
+
+    A later request of the task discards the answer. ``run/target/prefetch.py`` says what else does.
+    """
+
+    def __init__(self, prepare: Callable[[], Awaitable[Query | None]]) -> None:
+        self.query: Query | None = None
+        self.fetch: Fetch | None = None
+        """Set by the transport that has sent the query."""
+        self._prepare = prepare
+
+    async def prepare(self) -> None:
+        self.query = self.query or await self._prepare()
+
+    def discard_answer(self) -> None:
+        self.fetch = None
+
+    async def answer_to(self, query: Query) -> Answer | None:
+        """Return the waiting answer, if it is one to ``query``."""
+        fetch, self.fetch = self.fetch, None
+        return await fetch() if fetch and query == self.query else None
+
 
 @runtime_checkable
 class ScriptTarget(Protocol):
@@ -315,6 +362,7 @@ class ScriptTarget(Protocol):
         on_line: OnLine | None = None,
         on_kill: OnKill | None = None,
         become: Become | None = None,
+        next_checks: NextChecks | None = None,
     ) -> dict[str, object]:
         """Run ``script`` and return its result, or an empty dict if it sent none.
 

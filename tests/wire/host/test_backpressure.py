@@ -13,7 +13,7 @@ import pytest
 from preflight.control import Stopped
 from preflight.errors import Reason
 from preflight.events import CancelSent, PluginReady, PluginSpawned, PluginStderr, PluginStopped
-from preflight.interfaces.target import Become, ExecResult, OnKill, OnLine, Sink
+from preflight.interfaces.target import Become, ExecResult, NextChecks, OnKill, OnLine, Sink
 from preflight.targets.local.target import LocalTarget
 from tests.support.fake_plugin import (
     Q7,
@@ -243,6 +243,7 @@ class NestedCallTarget(LocalTarget):
         keep_bytes: int = 1024,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         assert self.harness is not None
         await self.harness.check(self.other, "inner")  # pyright: ignore[reportArgumentType]  # set by the test

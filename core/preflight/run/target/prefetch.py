@@ -28,8 +28,7 @@ from preflight.errors import PreflightError
 from preflight.events import Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, overlaps
 from preflight.interfaces.module import CheckResult, TaskContext
-from preflight.interfaces.next_checks import NextChecks
-from preflight.interfaces.target import Query
+from preflight.interfaces.target import NextChecks, Query
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext

@@ -3,7 +3,7 @@
 The rule: a check may run before its turn if its module calls it *batchable*, which means that it
 only reads, quickly, with a script of ours. Batching then changes nothing but the time that a run
 takes. ``run/target/prefetch.py`` chooses the checks, and discards results that a change outdates.
-A batch may also travel with the change before it: see ``interfaces/next_checks.py``.
+A batch may also travel with the change before it: see :class:`NextChecks`.
 
 Modules know nothing of this. :func:`check_batch` takes these steps:
 
@@ -45,13 +45,13 @@ from preflight.interfaces.module import (
     Module,
     TaskContext,
 )
-from preflight.interfaces.next_checks import NextChecks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     SHARES_SHELL,
     Answer,
     Call,
     ExecResult,
+    NextChecks,
     Query,
     Script,
 )

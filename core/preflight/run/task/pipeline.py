@@ -28,8 +28,8 @@ from preflight.interfaces.module import (
     apply_item,
     check_item,
 )
-from preflight.interfaces.next_checks import NextChecks
 from preflight.interfaces.sudo import KeepsSudoShells
+from preflight.interfaces.target import NextChecks
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.item_reporter import ItemReporter

@@ -17,6 +17,7 @@ from preflight.interfaces.target import (
     Account,
     Become,
     ExecResult,
+    NextChecks,
     Notice,
     OnKill,
     OnLine,
@@ -121,6 +122,7 @@ class LocalTarget:
         keep_bytes: int = DEFAULT_KEEP_BYTES,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         become = await self._authorize(become)

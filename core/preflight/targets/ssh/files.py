@@ -16,12 +16,12 @@ from contextlib import asynccontextmanager, suppress
 from functools import partial
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
-from preflight.interfaces.next_checks import offered_checks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     UNCONFIRMED,
     ExecResult,
     KillReport,
+    NextChecks,
     Sink,
 )
 from preflight.interfaces.transfers import LARGE_BYTES, current_meter
@@ -87,38 +87,44 @@ class Files:
         self._shell = shell
         self._probe = probe
 
-    async def put(self, upload: Upload, mode: int | None, then: str = "") -> ExecResult | None:
-        """Replace a file atomically; see :class:`ChainingTarget` for ``then``."""
+    async def put(
+        self, upload: Upload, mode: int | None, then: str = "", checks: NextChecks | None = None
+    ) -> ExecResult | None:
+        """Replace a file atomically; see :class:`ChainingTarget` for ``then`` and ``checks``."""
         env = write_variables(upload, mode, await self._temporary_name())
         if upload.is_compressible and self._probe.has_gzip:
             env |= {"Z": "gzip -dc", "H": await upload.digest()}
             packed = await asyncio.to_thread(shared_gzip_bytes, upload.read(upload.size))
             upload = Upload(upload.path, packed)
         if upload.size <= MAX_INLINE_BYTES:
-            return await self._put_inline(upload, env, then)
+            return await self._put_inline(upload, env, then, checks)
         env["H"] = env.get("H") or await upload.digest()
         # A feed that fails ends the shell, which removes the temporary paths of other work.
         if is_fed(upload) and not self._shell.temporary_paths:
-            return await self._put_fed(upload, env, then)
-        return await self._put_streamed(upload, env, then)
+            return await self._put_fed(upload, env, then, checks)
+        return await self._put_streamed(upload, env, then, checks)
 
     async def _put_inline(
-        self, upload: Upload, env: dict[str, str], then: str
+        self, upload: Upload, env: dict[str, str], then: str, checks: NextChecks | None
     ) -> ExecResult | None:
         content = await upload.next_block(MAX_INLINE_BYTES)
         env["TEXT"] = plain_text(content) if self._shell.has_printf else ""  # saves four processes
         command = Command(WRITE_THEN + then, env, b"" if env["TEXT"] else content, short=True)
-        return await self._replace(command, upload.path)
+        return await self._replace(command, upload.path, checks)
 
-    async def _replace(self, command: Command, path: str) -> ExecResult | None:
+    async def _replace(
+        self, command: Command, path: str, checks: NextChecks | None
+    ) -> ExecResult | None:
         """Run a command that replaces ``path``, and return the result of the script after that."""
         out = LineReader("out", None, DEFAULT_KEEP_BYTES)
         err = LineReader("err", None, _OUTPUT_BYTES)
-        on_kill, checks = current_meter().report_kill, offered_checks()
+        on_kill = current_meter().report_kill
         code = await self._shell.run(command, out.feed, err.feed, on_kill, next_checks=checks)
         return _result_of(code, out, err, path)
 
-    async def _put_fed(self, upload: Upload, env: dict[str, str], then: str) -> ExecResult | None:
+    async def _put_fed(
+        self, upload: Upload, env: dict[str, str], then: str, checks: NextChecks | None
+    ) -> ExecResult | None:
         """Feed a file to the work shell, unless it is already identical.
 
         As with a stream, a second request replaces the destination if the lease has ended.
@@ -132,7 +138,7 @@ class Files:
         upload.announce_size()
         self._shell.temporary_paths.add(temporary)
         try:
-            on_kill, checks = current_meter().report_kill, offered_checks()
+            on_kill = current_meter().report_kill
             code = await self._shell.run(command, out.feed, err.feed, on_kill, None, feeder, checks)
         except TargetUnreachable as exc:
             if feeder.is_complete:
@@ -146,16 +152,16 @@ class Files:
         if code == NO_HEAD:
             upload.rewind()
             env["T"] = await self._temporary_name()  # it names the shell, which has exited
-            return await self._put_streamed(upload, env, then)
+            return await self._put_streamed(upload, env, then, checks)
         if code == LATE:
             async with self._cleanup(Command(DISCARD, env)) as register:
                 register(temporary)
                 commit = Command(COMMIT_THEN + then, env, short=True)
-                return await self._replace(commit, upload.path)
+                return await self._replace(commit, upload.path, checks)
         return _result_of(code, out, err, upload.path)
 
     async def _put_streamed(
-        self, upload: Upload, env: dict[str, str], then: str
+        self, upload: Upload, env: dict[str, str], then: str, checks: NextChecks | None
     ) -> ExecResult | None:
         """Stream a file, unless it is already identical. That is tested while the channel opens.
 
@@ -193,7 +199,7 @@ class Files:
                 raise
             if is_late:
                 commit = Command(COMMIT_THEN + then, env, short=True)
-                return await self._replace(commit, upload.path)
+                return await self._replace(commit, upload.path, checks)
         return result
 
     async def get(self, path: str, into: Sink | None, limit_bytes: int | None) -> bytes:

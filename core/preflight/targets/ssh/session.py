@@ -10,7 +10,6 @@ from typing import Protocol
 
 from preflight.errors import TargetError
 from preflight.events import TargetInfo
-from preflight.interfaces.next_checks import offered_checks
 from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -18,6 +17,7 @@ from preflight.interfaces.target import (
     Become,
     ExecResult,
     Machine,
+    NextChecks,
     Notice,
     OnKill,
     OnLine,
@@ -162,6 +162,7 @@ class PosixSession:
         keep_bytes: int = DEFAULT_KEEP_BYTES,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         pool, files = await self._pool(become), await self._files_for(become)
@@ -177,7 +178,7 @@ class PosixSession:
             out = stack.enter_context(closing(LiveLines("out", on_line, keep_bytes)))
             async with pool.borrow() as shell:
                 code = await shell.run(
-                    command, out.feed, err.feed, on_kill, killed.set, next_checks=offered_checks()
+                    command, out.feed, err.feed, on_kill, killed.set, next_checks=next_checks
                 )
         return ExecResult(
             stdout=out.captured,
@@ -199,19 +200,33 @@ class PosixSession:
         await self._put(Upload(path, data), mode, "", become)
 
     async def put_file_then(
-        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+        self,
+        path: str,
+        data: Source,
+        query: Query,
+        *,
+        mode: int | None,
+        become: Become | None,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult | None:
         """Replace a file and inspect it; see :class:`ChainingTarget`."""
         script = query if isinstance(query, str) else ""
-        return await self._put(Upload(path, data), mode, script, become)
+        return await self._put(Upload(path, data), mode, script, become, next_checks)
 
     async def _put(
-        self, upload: Upload, mode: int | None, script: str, become: Become | None
+        self,
+        upload: Upload,
+        mode: int | None,
+        script: str,
+        become: Become | None,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult | None:
         if not is_fed(upload):
-            return await (await self._files_for(become)).put(upload, mode, script)
+            return await (await self._files_for(become)).put(upload, mode, script, next_checks)
         async with (await self._pool(become)).borrow() as shell:  # which the data keeps busy
-            return await Files(self._connections, shell, self._probe).put(upload, mode, script)
+            return await Files(self._connections, shell, self._probe).put(
+                upload, mode, script, next_checks
+            )
 
     async def put_folder(self, path: str, source: str, names: Sequence[str]) -> None:
         """Create a folder atomically from the files ``names`` in the local folder ``source``."""

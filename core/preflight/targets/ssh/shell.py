@@ -12,8 +12,15 @@ import msgspec
 
 from preflight.control import current_kill_event
 from preflight.errors import CommandLostError, PreflightError, TargetError, TargetUnreachable
-from preflight.interfaces.next_checks import UNWANTED_S, NextChecks
-from preflight.interfaces.target import UNCONFIRMED, Become, ExecResult, KillReport, OnKill
+from preflight.interfaces.target import (
+    UNCONFIRMED,
+    UNWANTED_S,
+    Become,
+    ExecResult,
+    KillReport,
+    NextChecks,
+    OnKill,
+)
 from preflight.scripting.posix import find_operation
 from preflight.system.cancellation import (
     run_shielded,

@@ -18,6 +18,7 @@ from preflight.interfaces.target import (
     ChainingTarget,
     FolderTarget,
     Machine,
+    NextChecks,
     Notice,
     OnKill,
     OnLine,
@@ -143,13 +144,16 @@ class SshTarget:
         on_line: OnLine | None = None,
         on_kill: OnKill | None = None,
         become: Become | None = None,
+        next_checks: NextChecks | None = None,
     ) -> dict[str, object]:
         """Run one of the engine's PowerShell scripts on a Windows target."""
         session = self.session()
         if not isinstance(session, ScriptTarget):
             message = f"{self.name} can't run Windows modules: it is not a Windows target"
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
-        return await session.call(script, params, on_line=on_line, on_kill=on_kill, become=become)
+        return await session.call(
+            script, params, on_line=on_line, on_kill=on_kill, become=become, next_checks=next_checks
+        )
 
     def using_shares(self) -> AbstractAsyncContextManager[None]:
         """See :class:`ShareTarget`."""
@@ -169,11 +173,20 @@ class SshTarget:
         await session.put_folder(path, source, names)
 
     async def put_file_then(
-        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+        self,
+        path: str,
+        data: Source,
+        query: Query,
+        *,
+        mode: int | None,
+        become: Become | None,
+        next_checks: NextChecks | None = None,
     ) -> Answer | None:
         """Replace a file and inspect it; see :class:`ChainingTarget`."""
         session = cast("ChainingTarget", self.session())
-        return await session.put_file_then(path, data, query, mode=mode, become=become)
+        return await session.put_file_then(
+            path, data, query, mode=mode, become=become, next_checks=next_checks
+        )
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None

@@ -8,8 +8,7 @@ from collections.abc import Generator, Iterator, Sequence
 from contextlib import suppress
 
 from preflight.errors import TargetError
-from preflight.interfaces.next_checks import NextChecks
-from preflight.interfaces.target import Call, Sink, Source
+from preflight.interfaces.target import Call, NextChecks, Sink, Source
 from preflight.interfaces.transfers import Part, current_meter
 from preflight.system.gzip_stream import gzip_bytes
 from preflight.targets.transfer import Download, Upload, read_part

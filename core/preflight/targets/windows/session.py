@@ -22,8 +22,15 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
-from preflight.interfaces.next_checks import UNWANTED_S, NextChecks
-from preflight.interfaces.target import UNCONFIRMED, Call, KillReport, OnKill, Script
+from preflight.interfaces.target import (
+    UNCONFIRMED,
+    UNWANTED_S,
+    Call,
+    KillReport,
+    NextChecks,
+    OnKill,
+    Script,
+)
 from preflight.scripting.antivirus import mentions_block
 from preflight.system.cancellation import run_shielded
 from preflight.targets.windows import scripts

@@ -12,7 +12,6 @@ from typing import TypeVar
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
-from preflight.interfaces.next_checks import NextChecks, offered_checks
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -20,6 +19,7 @@ from preflight.interfaces.target import (
     Become,
     Call,
     ExecResult,
+    NextChecks,
     Notice,
     OnKill,
     OnLine,
@@ -143,6 +143,7 @@ class WindowsTarget:
         keep_bytes: int = DEFAULT_KEEP_BYTES,
         become: Become | None = None,
         short: bool = False,
+        next_checks: NextChecks | None = None,
     ) -> ExecResult:
         """Run ``script`` in a new PowerShell process.
 
@@ -161,7 +162,7 @@ class WindowsTarget:
                 await session.send(
                     operation, ("exec", request), *inputs, needs=[scripts.load("exec")]
                 )
-                await session.follow(operation, self._next_checks())
+                await session.follow(operation, self._unless_shares(next_checks))
                 return int(str((await operation.result())["code"])) & 0xFFFFFFFF
 
         started = time.monotonic()
@@ -185,13 +186,19 @@ class WindowsTarget:
         on_line: OnLine | None = None,
         on_kill: OnKill | None = None,
         become: Become | None = None,
+        next_checks: NextChecks | None = None,
     ) -> dict[str, object]:
         """Run a module script in the agent's process and return its result."""
         out, err = LiveLines("out", on_line, 0), LiveLines("err", on_line, 0)
 
         async def attempt(session: Session) -> dict[str, object]:
             return await session.call(
-                script, params, out.feed, err.feed, on_kill=on_kill, next_checks=self._next_checks()
+                script,
+                params,
+                out.feed,
+                err.feed,
+                on_kill=on_kill,
+                next_checks=self._unless_shares(next_checks),
             )
 
         try:
@@ -212,11 +219,20 @@ class WindowsTarget:
         await self._with_session(become, lambda session: put(session, path, data), path)
 
     async def put_file_then(
-        self, path: str, data: Source, query: Query, *, mode: int | None, become: Become | None
+        self,
+        path: str,
+        data: Source,
+        query: Query,
+        *,
+        mode: int | None,
+        become: Become | None,
+        next_checks: NextChecks | None = None,
     ) -> Answer | None:
         """See :class:`ChainingTarget`."""
         then = query if isinstance(query, Call) else None
-        attempt = partial(put, path=path, data=data, then=then, next_checks=self._next_checks())
+        attempt = partial(
+            put, path=path, data=data, then=then, next_checks=self._unless_shares(next_checks)
+        )
         return await self._with_session(become, attempt, path)
 
     async def put_parts(
@@ -237,9 +253,9 @@ class WindowsTarget:
             become, lambda session: get(session, path, into=into, limit_bytes=limit_bytes), path
         )
 
-    def _next_checks(self) -> NextChecks | None:
+    def _unless_shares(self, next_checks: NextChecks | None) -> NextChecks | None:
         """A share is connected only for a request that names it, so its checks cannot go along."""
-        return None if self._share_logins else offered_checks()
+        return None if self._share_logins else next_checks
 
     async def _with_session(
         self, become: Become | None, use: Callable[[Session], Awaitable[T]], request: object
