@@ -44,6 +44,7 @@ warnings:
   never_tag: error
   newer_commit: error
   private_source: error
+  rollout_stopped: error
   secret_as_text: error
   vars_file_ignored: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.

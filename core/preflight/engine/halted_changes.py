@@ -1,12 +1,14 @@
-"""Keep the change that halted a rollout from the next machine, while the broken one is silent.
+"""Describe the change that halted a rollout, and recognise it in a later run.
 
-Normally the next rollout learns from the broken machine itself which change is bad. But the change
-may have cut it off, or staff may have switched a dark screen off. A :class:`Halt` then stands in
-for it. It names the tasks that broke the machine, and has a digest of them as they were written.
-They are held back for as long as today's playbook gives the same digest.
+A :class:`Halt` names the tasks that changed the broken machine, and has a digest of them as they
+were written. The change is the same for as long as today's playbook gives that digest. The rollout
+leaves this entry in the note of every waiting machine, where it has two readers:
 
-The checkout that ran the rollout derives a ``Halt`` from its record. For all other checkouts, the
-rollout has left the same ``Halt`` in the notes of a few machines that it did not reach.
+- A check or a plain apply decides from it about that machine alone: see ``halt_rules.py``.
+- The next rollout normally learns from the broken machine which change is bad. If that machine is
+  silent, the entries stand in for it.
+
+The checkout that ran the rollout can derive the same entry from its record.
 """
 
 from __future__ import annotations
@@ -14,68 +16,201 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from functools import cached_property
 
 from msgspec.structs import replace
 
 from preflight.control import Stopped
+from preflight.engine.note_settings import recorded_origin
 from preflight.engine.preparation import Prepared, plan_request
 from preflight.engine.run_config import basis_digests, module_inputs, plugin_digests
 from preflight.errors import PreflightError
-from preflight.events import Basis
-from preflight.history.past_applies import last_changes
-from preflight.notes.keeper import NoteKeeper
-from preflight.notes.storage import Halt, Run
+from preflight.events import Basis, RunStarted
+from preflight.history.past_applies import last_changes, past_applies
+from preflight.notes.answers import EarlierRollouts
+from preflight.notes.keeper import MAX_HALTS, NoteKeeper
+from preflight.notes.storage import Halt, Origin, Run
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.templating.scope import Scope
+from preflight.records.run_folders import list_runs
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.rollout.outcome import RolloutOutcome
+from preflight.run.rollout.halt_rules import entries_about
+from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.state.digests import Digests
+from preflight.system.open_files import connections_that_fit
 
-_MAX_TARGETS_TO_TELL = 8  # visiting a whole fleet again would delay the news of the halt
 _VISIT_TIMEOUT_S = 15.0
 
 
-async def halted_changes(
-    prepared: Prepared, bases: BasisDigests | None, silent: list[str], noted: list[Halt]
-) -> dict[str, set[str]]:
-    """Return the tasks to hold back, by the machine that they broke.
+class HaltedChanges:
+    """The halts that one run meets or causes. It lives in the main process."""
 
-    The record is asked about the machines that are ``silent``. The halts that are ``noted`` may
-    also be about machines that this run has not selected.
-    """
-    plans, halts = _plans_of(prepared, {halt.target for halt in noted}), [*noted]
-    for name, started, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
-        if bases and started.plugin_digests == plugin_digests(prepared):
-            run = Run(started.run_id, started.ts)
-            halts += await _halts(prepared, bases, [plans[name]], run, outcome)
-    held: dict[str, set[str]] = {}
-    for halt in halts:
-        plan = plans.get(halt.target)
-        if plan and halt.suspects and halt.digest == await _digest(prepared, plan, halt.tasks):
-            held.setdefault(halt.target, set()).update(halt.suspects)
-    return held
+    def __init__(self, prepared: Prepared, bases: BasisDigests | None) -> None:
+        self._prepared = prepared
+        self._bases = bases  # with this checkout's key, as in its records
+        self._plans = {plan.host.name: plan for plan in prepared.plans}
+        self._keyless = Digests(b"")
+        self._digests: dict[tuple[str, frozenset[str]], str] = {}
+        self._notes: Mapping[str, EarlierRollouts] = {}  # as a rollout's first check found them
+        self._held: list[Halt] = []  # the entries among those that still hold a change
 
+    async def are_edited(self, name: str, halts: list[Halt]) -> list[bool]:
+        """Tell for each entry of the machine ``name`` whether today's change is another one."""
+        return [await self._is_edited(name, halt) for halt in halts]
 
-async def note_halt_on_waiting_targets(
-    prepared: Prepared, plans: Sequence[TargetPlan], context: RunContext, outcome: RolloutOutcome
-) -> None:
-    """Tell a few machines that are still waiting what has broken others. A cancel skips this."""
-    waiting = [plan for plan in plans if plan.host.name in outcome.queued - outcome.changed]
-    if not (waiting and outcome.halt and context.notes and context.bases):
-        return
-    # An apply to one group reads only the notes of that group, so each group gets one first.
-    firsts = {group: plan.host.name for plan in reversed(waiting) for group in plan.host.groups}
-    waiting.sort(key=lambda plan: plan.host.name not in firsts.values())
-    changed = [plan for plan in prepared.plans if _has_known_sources(prepared, plan, outcome)]
-    run = Run(context.notes.run_id, context.notes.started_at)
-    with suppress(Stopped):
-        async with context.control.scope(""):
-            if halts := await _halts(prepared, context.bases, changed, run, outcome):
-                to_tell = waiting[:_MAX_TARGETS_TO_TELL]
-                await asyncio.gather(*(_tell(plan, context, halts) for plan in to_tell))
+    async def blame_absent(
+        self, silent: list[str], notes: Mapping[str, EarlierRollouts], needs: Mapping[str, set[str]]
+    ) -> dict[str, set[str]]:
+        """Return the tasks that a rollout must hold back, by the absent machine that they broke.
+
+        The record is asked about the machines that are ``silent``. Those that have answered have
+        their ``notes`` and ``needs``, and may also name machines that this run has not selected.
+        """
+        prepared, self._notes = self._prepared, notes
+        self._held = [
+            halt
+            for name, note in notes.items()
+            for halt in note.halts
+            if halt.suspects & needs[name] and not await self._is_edited(name, halt)
+        ]
+        hosts = (*(plan.host for plan in prepared.plans), *prepared.unselected_hosts)
+        absent = {host.name for host in hosts} - notes.keys()
+        halts = [halt for halt in self._held if halt.target in absent]
+        for name, run, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
+            recorded = await self._of_record(run, outcome)
+            halts += [halt for halt in recorded if halt.target == name and halt.digest]
+        blamed: dict[str, set[str]] = {}
+        for halt in halts:
+            blamed.setdefault(halt.target, set()).update(halt.suspects)
+        return blamed
+
+    async def recorded(self) -> dict[str, tuple[Halt, ...]]:
+        """Return the entries that the record has for each target, in case it has no note.
+
+        A later rollout that ran to its end has settled the matter for the machines that it had.
+        """
+        prepared, folder = self._prepared, self._prepared.project.folder
+        if not any(run.finished and run.finished.is_halted for run in list_runs(folder)):
+            return {}
+        entries: dict[str, list[Halt]] = {plan.host.name: [] for plan in prepared.plans}
+        settled = set[str]()
+        for past in past_applies(folder, prepared.playbook.path):
+            if not (past.started.rollout and past.finished and entries.keys() - settled):
+                continue
+            if past.finished.is_halted:
+                halts = await self._of_record(past.started, follow_rollout(past.events))
+                for name in entries.keys() - settled:
+                    entries[name][:0] = [halt for halt in halts if halt.target not in settled]
+            elif past.finished.status != "cancelled" and not past.is_partial:
+                settled.update(past.started.targets)
+        return {name: tuple(halts[-MAX_HALTS:]) for name, halts in entries.items() if halts}
+
+    async def tell_waiting_targets(
+        self, plans: Sequence[TargetPlan], context: RunContext, outcome: RolloutOutcome
+    ) -> None:
+        """After a halt, give every waiting machine the entries that it lacks. A cancel ends it."""
+        if not (outcome.halt and context.notes):
+            return
+        run = Run(context.notes.run_id, context.notes.started_at)
+        passed = outcome.changed - outcome.unproven
+        waiting = {name for name in outcome.queued - passed if not outcome.has_broken(name)}
+        limit = self._prepared.settings.concurrency or len(plans)
+        slots = asyncio.Semaphore(connections_that_fit(limit))
+
+        async def visit(plan: TargetPlan, halts: list[Halt]) -> None:
+            if entries := await self._entries_for(plan.host.name, halts, outcome):
+                async with slots:
+                    await _tell(plan, context, entries)
+
+        with suppress(Stopped):
+            async with context.control.scope(""):
+                new = await self._halts(run, context.notes.origin, outcome)
+                new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
+                halts = [*{halt.key: halt for halt in self._held}.values(), *new]
+                await asyncio.gather(*(visit(p, halts) for p in plans if p.host.name in waiting))
+
+    async def _entries_for(
+        self, name: str, halts: list[Halt], outcome: RolloutOutcome
+    ) -> list[Halt]:
+        known = {halt.key for halt in self._notes.get(name, EarlierRollouts()).halts}
+        entries: list[Halt] = []
+        for halt in halts:
+            suspects = halt.suspects.difference(outcome.applied.get(name, ()))
+            if suspects and halt.key not in known:
+                own = halt.digest and await self._digest(name, halt.tasks)
+                entries.append(replace(halt, suspects=suspects, own_digest=own, has_gone_on=False))
+        return entries
+
+    async def _of_record(self, started: RunStarted, outcome: RolloutOutcome) -> list[Halt]:
+        run, origin = Run(started.run_id, started.ts), recorded_origin(self._prepared, started)
+        halts = await self._halts(run, origin, outcome)
+        if halts and started.plugin_digests != self._plugins:
+            return [replace(halt, digest="") for halt in halts]
+        return halts
+
+    async def _halts(self, run: Run, origin: Origin | None, outcome: RolloutOutcome) -> list[Halt]:
+        """Return a halt for each machine that ``run`` broke. It has no digest if edited since."""
+        handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
+        halts: list[Halt] = []
+        for name, applied in outcome.applied.items():
+            blamed = outcome.tasks_to_blame(name)
+            if not (blamed and self._bases and (plan := self._plan(name))):
+                continue
+            tasks, suspects = frozenset(applied), frozenset(blamed - handlers)
+            if name in self._notes and name not in outcome.healthy_before:
+                # What broke it earlier is still on it, and may well be the cause again.
+                tasks |= self._notes[name].breaking_tasks
+                for earlier in entries_about(name, self._notes):
+                    tasks |= earlier.tasks
+                    suspects |= earlier.suspects - plan.skipped_by_tag
+            if suspects:
+                is_same = not await is_edited(self._prepared, plan, self._bases, applied)
+                digest = await self._digest(name, tasks) if is_same else ""
+                halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
+                halts.append(replace(halt, origin=origin))
+        return halts
+
+    async def _is_edited(self, name: str, halt: Halt) -> bool:
+        if self._plan(halt.target):
+            return halt.digest != await self._digest(halt.target, halt.tasks)
+        return (halt.own_digest or halt.digest) != await self._digest(name, halt.tasks)
+
+    async def _digest(self, name: str, tasks: frozenset[str]) -> str:
+        """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
+        if (name, tasks) not in self._digests:
+            plan, parts = self._plans[name], list[str]()
+            for _, inputs in _offline_inputs(self._prepared, plan, tasks):
+                basis = await self._keyless_bases.of(inputs, plan.host, inputs.source_names())
+                parts += [basis.task, basis.variables, basis.sources]
+            self._digests[name, tasks] = self._keyless.of_value([parts, self._plugins])
+        return self._digests[name, tasks]
+
+    @cached_property
+    def _keyless_bases(self) -> BasisDigests:
+        return basis_digests(self._prepared, self._keyless)
+
+    @cached_property
+    def _plugins(self) -> dict[str, str]:
+        return plugin_digests(self._prepared)
+
+    def _has_known_sources(self, name: str, outcome: RolloutOutcome) -> bool:
+        """The digest misses a source whose name needs the machine, and so would miss its fix."""
+        applied = outcome.applied[name]
+        tasks = _offline_inputs(self._prepared, self._plans[name], applied)
+        return all(inputs.source_names() == applied[key].files for key, inputs in tasks)
+
+    def _plan(self, name: str) -> TargetPlan | None:
+        """Return a machine's plan even if it is not selected, unless it has left the inventory."""
+        prepared, project = self._prepared, self._prepared.project
+        if name not in self._plans and (hosts := [h for h in project.hosts if h.name == name]):
+            plans, _ = plan_request(
+                prepared.request, prepared.playbook, project, hosts, prepared.discovery
+            )
+            self._plans.update((plan.host.name, plan) for plan in plans)
+        return self._plans.get(name)
 
 
 async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> None:
@@ -91,25 +226,6 @@ async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> Non
             await target.__aexit__(None, None, None)
 
 
-async def _halts(
-    prepared: Prepared,
-    bases: BasisDigests,
-    plans: Sequence[TargetPlan],
-    run: Run,
-    outcome: RolloutOutcome,
-) -> list[Halt]:
-    """Return a halt for each machine that ``run`` broke, unless its changes were edited since."""
-    handlers = {task.key for task in prepared.playbook.tasks if task.on_change}
-    halts: list[Halt] = []
-    for plan in plans:
-        name, applied = plan.host.name, outcome.applied.get(plan.host.name, {})
-        suspects = frozenset(outcome.tasks_to_blame(name) - handlers)
-        if suspects and not await is_edited(prepared, plan, bases, applied):
-            tasks, digest = frozenset(applied), await _digest(prepared, plan, applied)
-            halts.append(Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects))
-    return halts
-
-
 async def is_edited(
     prepared: Prepared, plan: TargetPlan, bases: BasisDigests, applied: Mapping[str, Basis]
 ) -> bool:
@@ -119,34 +235,6 @@ async def is_edited(
         basis = await bases.of(inputs, plan.host, applied[key].files)
         today[key] = replace(basis, login=applied[key].login)  # a new address fixes nothing
     return today != applied
-
-
-async def _digest(prepared: Prepared, plan: TargetPlan, tasks: Collection[str]) -> str:
-    """Return a digest of tasks that is the same in every checkout, whatever its key and folder."""
-    digests = Digests(b"")
-    bases, parts = basis_digests(prepared, digests), list[str]()
-    for _, inputs in _offline_inputs(prepared, plan, tasks):
-        basis = await bases.of(inputs, plan.host, inputs.source_names())
-        parts += [basis.task, basis.variables, basis.sources]
-    return digests.of_value([parts, plugin_digests(prepared)])
-
-
-def _has_known_sources(prepared: Prepared, plan: TargetPlan, outcome: RolloutOutcome) -> bool:
-    """The digest misses a source whose name needs the machine, and so would miss a fix in it."""
-    applied = outcome.applied.get(plan.host.name, {})
-    tasks = _offline_inputs(prepared, plan, applied)
-    return all(inputs.source_names() == applied[key].files for key, inputs in tasks)
-
-
-def _plans_of(prepared: Prepared, names: Collection[str]) -> dict[str, TargetPlan]:
-    """Return the run's plans, and those that the unselected among ``names`` would have."""
-    plans = prepared.plans
-    if hosts := [host for host in prepared.unselected_hosts if host.name in names]:
-        others, _ = plan_request(
-            prepared.request, prepared.playbook, prepared.project, hosts, prepared.discovery
-        )
-        plans = [*plans, *others]
-    return {plan.host.name: plan for plan in plans}
 
 
 def _offline_inputs(

@@ -25,7 +25,7 @@ from preflight.engine.concurrent_runs import (
     wait_for_runs,
     without_released,
 )
-from preflight.engine.halted_changes import halted_changes, is_edited, note_halt_on_waiting_targets
+from preflight.engine.halted_changes import HaltedChanges, is_edited
 from preflight.engine.note_settings import change_settings, note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
@@ -38,9 +38,8 @@ from preflight.engine.run_config import (
 )
 from preflight.engine.validation import validate_only_errors
 from preflight.errors import ConfigError
-from preflight.events import Event, TargetFinished
+from preflight.events import Event
 from preflight.events.bus import Bus, Sink
-from preflight.events.warning_gate import warning_event
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.plan.secrets import login_secrets
@@ -64,14 +63,12 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, load_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
-from preflight.run.rollout.open_halt import OpenHalt
 from preflight.run.rollout.outcome import RolloutOutcome
 from preflight.run.rollout.planning import (
     going_on_without,
     left_behind,
     rollout_warnings,
     untested_handlers,
-    without_waves,
 )
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.state.digests import Digests, ensure_key, random_key
@@ -142,9 +139,8 @@ class Engine:
         rollout = self._rollout or self._rollout_of_apply
         resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
         self._resumed = {name for w in resumed for name in w.targets if name not in w.passed}
-        self._halted_at = prepared.halted_at()
+        self._halted_at = [] if self._rollout else prepared.halted_at()
         self._outcome = RolloutOutcome()
-        self._open_halt: OpenHalt | None = None  # until a run without waves has warned of it
         if self._rollout is not None:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
@@ -189,12 +185,6 @@ class Engine:
             self._warnings += untested_handlers(self._plans)
             if left_out := prepared.broken_but_left_out():
                 self._warnings.append(going_on_without(left_out))
-        elif self._rollout_of_apply is None:
-            recorded = [] if request.dry_run else prepared.dropped_waves()
-            self._warnings += recorded
-            if prepared.has_fleet and not recorded:
-                self._open_halt = OpenHalt()
-                self.bus.add_sink(self._warn_of_open_halt)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():
@@ -222,6 +212,7 @@ class Engine:
         self._context = self._config.create_context(
             self.bus, self.control, self._trace, self.bus.hide, recorder
         )
+        self._halts = HaltedChanges(prepared, self._config.bases)
         self._inspector = Inspector(
             prepared.discovery, emit=self.bus.emit, settings=prepared.settings
         )
@@ -231,6 +222,7 @@ class Engine:
     async def __aenter__(self) -> Engine:
         try:
             await self._read_checkout()
+            await self._recall_halts()
             await self._open_record()
             self._workers = await self._start_workers()
             if self._workers is not None:  # another run may have begun while they started
@@ -290,16 +282,6 @@ class Engine:
             summarize_runs(project, list_runs(project))
         if keep := self._prepared.settings.keep_runs:
             prune(project, keep)
-
-    def _warn_of_open_halt(self, event: Event) -> None:
-        """An apply warns at the first sign. A check waits for all notes: any may close the halt."""
-        if (halt := self._open_halt) is None:
-            return
-        halt.update(event)
-        may_warn = not (self._request.dry_run and halt.unfinished)
-        if isinstance(event, TargetFinished) and may_warn and halt.targets:
-            self._open_halt = None
-            self.bus.emit(warning_event(without_waves(halt.targets)))
 
     def _earlier_apply_of_review(self) -> str:
         """Return the id of a recorded run that has made changes with the same review, or ""."""
@@ -421,6 +403,20 @@ class Engine:
         settings = await change_settings(self._prepared, self.run_id, _user())
         self._config = replace(self._config, change_settings=settings)
         self._context = replace(self._context, change_settings=settings)
+
+    async def _recall_halts(self) -> None:
+        """Complete the settings of the notes with the commit, and with what the record knows."""
+        notes, changes = self._config.notes, self._config.change_settings
+        if not (notes and notes.run_id and changes):
+            return
+        by = changes.note
+        notes = replace(
+            notes,
+            origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
+            recorded_halts={} if self._rollout else await self._halts.recorded(),
+        )
+        self._config = replace(self._config, notes=notes)
+        self._context = replace(self._context, notes=notes, are_edited=self._halts.are_edited)
 
     async def _open_record(self) -> None:
         """Start the run's record, and serve it to consoles."""
@@ -546,11 +542,11 @@ class Engine:
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
             rollout=self._rollout,
-            halted_changes=partial(halted_changes, prepared, self._config.bases),
+            halted_changes=self._halts.blame_absent,
             rollout_of_apply=self._rollout_of_apply,
             started_by="@".join(filter(None, [_user(), socket.gethostname()])),
             checkout=changes.checkout if changes else Checkout(),
-            halted_at=self._halted_at,
+            halted_at=self._halted_at if request.dry_run else [],
             sources=task_sources(prepared.playbook),
             plugin_digests={} if request.bundle else plugin_digests(prepared),
             has_health=prepared.playbook.has_health,
@@ -565,9 +561,7 @@ class Engine:
 
     async def _finish(self) -> None:
         """Note a halt on targets, and close all that could emit after ``run_finished``."""
-        await note_halt_on_waiting_targets(
-            self._prepared, self._plans, self._context, self._outcome
-        )
+        await self._halts.tell_waiting_targets(self._plans, self._context, self._outcome)
         await self._context.sudo.operator.close()
         await self._inspector.close()
         self._trace.close()

@@ -11,15 +11,19 @@ from msgspec.structs import replace
 from preflight.engine.preparation import Prepared
 from preflight.engine.read_files import ReadFiles
 from preflight.engine.run_config import task_definitions
-from preflight.events import Basis, TaskFinished
+from preflight.errors import ConfigError
+from preflight.events import Basis, RunStarted, TaskFinished
 from preflight.events.types import timestamp
 from preflight.history.past_applies import last_changes, past_applies
+from preflight.notes.answers import Stop
 from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.notes.keeper import NoteSettings
-from preflight.notes.storage import Run
+from preflight.notes.storage import Origin, Run
 from preflight.project.checkout import read_checkout
+from preflight.project.rollout import RolloutOptions
 from preflight.records.run_folders import is_script_in, runs_folder
-from preflight.run.rollout.outcome import PastApply
+from preflight.request import load_request
+from preflight.run.rollout.outcome import PastApply, RolloutOutcome
 from preflight.run.state.digests import Digests
 from preflight.system.threads import run_in_thread
 
@@ -36,6 +40,7 @@ def note_settings(
     definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
     retried = _retried(prepared) if handlers or has_waves else None
     halted = last_changes(prepared.project.folder, playbook, halted_at)
+    hosts = {host.name for host in (*(p.host for p in prepared.plans), *prepared.unselected_hosts)}
     retried_run = Run(retried.started.run_id, retried.started.ts) if retried else None
     return NoteSettings(
         project=prepared.project.project,
@@ -46,10 +51,10 @@ def note_settings(
         known_runs=_recorded_runs(prepared) - {run_id},
         retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), retried_run),
         retried_bases=_common_bases(retried) if retried else {},
-        halted_runs={name: started.run_id for name, started, _ in halted},
-        halts_count_at=frozenset(
-            host.name for host in (*(p.host for p in prepared.plans), *prepared.unselected_hosts)
-        ),
+        recorded_stops={name: _stop(prepared, name, run, outcome) for name, run, outcome in halted},
+        left_out=frozenset(host.name for host in prepared.project.hosts) - hosts,
+        unchecked=frozenset(plan.host.name for plan in prepared.plans if not plan.health),
+        origin=_origin(request.rollout.over(playbook.rollout)),
         has_tags=bool(request.tags or request.skip_tags),
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
@@ -57,6 +62,34 @@ def note_settings(
         has_waves=has_waves,
         has_fleet=prepared.has_fleet,
         may_write=not request.dry_run,
+    )
+
+
+def recorded_origin(prepared: Prepared, started: RunStarted) -> Origin | None:
+    """Return who began a recorded rollout and how, unless its request is gone."""
+    try:
+        request = load_request(runs_folder(prepared.project.folder) / started.run_id)
+    except ConfigError:
+        return None
+    user = started.by.rpartition("@")[0]
+    origin = _origin(request.rollout)
+    return replace(origin, user=user, commit=started.commit, has_edits=started.has_edits)
+
+
+def _origin(options: RolloutOptions) -> Origin:
+    waves = ",".join(map(str, options.waves)) if isinstance(options.waves, list) else options.waves
+    waves, soak, limit = (
+        "" if v is None else str(v) for v in (waves, options.soak, options.max_failed)
+    )
+    return Origin(waves=waves, soak=soak, max_failed=limit)
+
+
+def _stop(prepared: Prepared, name: str, started: RunStarted, outcome: RolloutOutcome) -> Stop:
+    return Stop(
+        run=Run(started.run_id, started.ts),
+        origin=recorded_origin(prepared, started),
+        tasks=frozenset(outcome.applied[name]),
+        is_broken=outcome.has_broken(name),
     )
 
 

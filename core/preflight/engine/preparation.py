@@ -64,7 +64,7 @@ from preflight.records.run_folders import runs_folder
 from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
-from preflight.run.rollout.planning import plan_waves, without_waves
+from preflight.run.rollout.planning import plan_waves
 from preflight.run.rollout.waves import is_all_at_once
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths
@@ -214,25 +214,20 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return self._to_resume([*others])
 
     def halted_at(self) -> list[str]:
-        """For a check, return the targets at which a recorded rollout has stopped."""
-        if not self.request.dry_run or self.request.bundle or self.request.health != "auto":
+        """Return the targets at which a recorded rollout has stopped."""
+        if self.request.bundle or self.request.health != "auto":
             return []
         hosts = [*(plan.host for plan in self.plans), *self.unselected_hosts]
         return sorted(self._to_resume([host.name for host in hosts]))
 
-    def dropped_waves(self) -> list[NamedWarning]:
-        """Warn that an apply without waves would follow a rollout that stopped."""
-        names = self._to_resume([plan.host.name for plan in self.plans]) if self.has_fleet else ()
-        return [without_waves(names)] if names else []
-
     @property
     def has_fleet(self) -> bool:
         """Whether this is an ordinary check or apply of several targets, which could have waves."""
-        return not self.request.bundle and self.request.health == "auto" and len(self.plans) > 1
+        return not self.request.bundle and self.request.health == "auto" and not self.single_target
 
     def stopped_rollout_flags(self) -> RolloutOptions:
         """Return the flags of a rollout that stopped, which the next apply should keep."""
-        if self.dropped_waves():
+        if self.has_fleet and self._to_resume([plan.host.name for plan in self.plans]):
             for past in past_applies(self.project.folder, self.playbook.path):
                 if past.started.rollout is not None:
                     folder = runs_folder(self.project.folder) / past.started.run_id

@@ -26,6 +26,7 @@ def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Di
         code=warning.name.value,
         summary=str(warning),
         is_own_commit=isinstance(warning, OwnCommitWarning),
+        is_advisory=warning.is_advisory,
     )
 
 
@@ -66,7 +67,7 @@ class WarningGate:
         """
         if self.policy.is_ignored(event.code):
             return None
-        if not self.policy.is_error(event.code):
+        if not self._is_error(event):
             return event
         is_plugin = isinstance(event, PluginWarning)
         text = f"plugin {event.plugin}: {event.detail}" if is_plugin else event.summary
@@ -87,7 +88,7 @@ class WarningGate:
     def publishable(self, event: Diagnostic | PluginWarning) -> Event | None:
         """Like :meth:`decide`, for any diagnostic that is about to be published."""
         is_warning = isinstance(event, PluginWarning) or event.level == "warning"
-        self.has_error |= self.policy.is_error(event.code)
+        self.has_error |= self._is_error(event)
         return self.decide(event) if is_warning else event
 
     def held_back(self, target: str, task: str) -> str:
@@ -109,6 +110,10 @@ class WarningGate:
     def remaining_error(self, target: str) -> WarningError | None:
         """Take all that is left for a target, and return the first."""
         return self._take(target, lambda _: True)
+
+    def _is_error(self, event: Diagnostic | PluginWarning) -> bool:
+        is_advisory = isinstance(event, Diagnostic) and event.is_advisory
+        return self.policy.is_error(event.code) and not is_advisory
 
     def _take(self, target: str, is_wanted: Callable[[_Source], bool]) -> WarningError | None:
         pending = self._pending.get(target, {})

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import TypeAlias
 
 import msgspec
 
-from preflight.notes.storage import Due, Halt
+from preflight.notes.storage import Due, Halt, Origin, Run
 
 
 class NotedHandler(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,12 +26,28 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
     """What a note says about earlier rollouts."""
 
     has_later_apply: bool = False  # one has begun since the halt that this controller recorded
-    broken_at: str = ""  # when a rollout broke the target; empty if this controller recorded it
+    broken_at: str = ""  # when a rollout broke the target
     passed_at: str = ""  # when a rollout last left the target healthy
-    halts: tuple[Halt, ...] = ()  # that other controllers' rollouts had on other targets
+    halts: tuple[Halt, ...] = ()  # at other targets
+    suspect_runs: frozenset[Run] = frozenset()  # from the one that broke it, or else just its last
+    overtaken_runs: frozenset[Run] = frozenset()  # it has passed a rollout after these
+    breaking_tasks: frozenset[str] = frozenset()  # they broke it, or have changed it since
     breaking_handlers: tuple[str, ...] = ()  # they broke it, though their causes ran earlier
-    passed_tasks: dict[str, str] = {}  # when each last changed it, if it has passed a rollout since
 
 
-HaltedChanges: TypeAlias = Callable[[list[str], list[Halt]], Awaitable[dict[str, set[str]]]]
-"""Finds the tasks that broke absent targets: those that the record names, and those of halts."""
+class Stop(msgspec.Struct, frozen=True, kw_only=True):
+    """A rollout has changed a target with ``tasks``, and broke it, or else ended in its soak."""
+
+    run: Run
+    origin: Origin | None
+    tasks: frozenset[str]
+    is_broken: bool
+
+
+BlameAbsent: TypeAlias = Callable[
+    [list[str], Mapping[str, EarlierRollouts], Mapping[str, set[str]]],
+    Awaitable[dict[str, set[str]]],
+]
+"""Finds the tasks that broke absent targets: see ``HaltedChanges.blame_absent``."""
+AreEdited: TypeAlias = Callable[[str, list[Halt]], Awaitable[list[bool]]]
+"""Tells for each of a target's entries whether today's playbook has another change."""

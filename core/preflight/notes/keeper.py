@@ -9,8 +9,9 @@ a task is about to make a change           the run is noted, and the task's hand
 the target's tasks have ended              only those stay that the state still has as due
 a handler has run for another controller   that entry is done, so its state can drop it
 a rollout leaves a healthy target failing  it is noted as broken
-it is healthy, or applied without waves    it is no longer broken
-a rollout breaks another target and halts  that is noted, until a suspect task runs here
+an apply finds it healthy                  it is no longer broken
+a rollout breaks another target and halts  that adds an entry, with the suspect tasks
+a suspect is about to make a change        it leaves the entry, and the others stay
 =========================================  ===============================================
 """
 
@@ -27,11 +28,12 @@ from msgspec.structs import replace
 
 from preflight.events import Basis, HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
-from preflight.notes.answers import EarlierRollouts, NotedHandler
+from preflight.notes.answers import EarlierRollouts, NotedHandler, Stop
 from preflight.notes.storage import (
     Due,
     Halt,
     Note,
+    Origin,
     Run,
     decode_note,
     exchange,
@@ -43,6 +45,7 @@ from preflight.warnings import NamedWarning, Warn
 T = TypeVar("T")
 
 _MAX_HISTORY = 100
+MAX_HALTS = 20
 
 
 class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
@@ -56,8 +59,11 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     known_runs: frozenset[str] = frozenset()
     retried: dict[str, Run | None] = {}  # by target that has tasks left
     retried_bases: dict[str, Basis] = {}  # by task; a part that differed between targets is empty
-    halted_runs: dict[str, str] = {}  # by target, as this controller has recorded them
-    halts_count_at: frozenset[str] = frozenset()  # the targets whose noted halts matter
+    recorded_stops: dict[str, Stop] = {}  # by target, as this controller has recorded them
+    recorded_halts: dict[str, tuple[Halt, ...]] = {}  # by target, in case it has no note
+    left_out: frozenset[str] = frozenset()  # the targets that are excluded by name
+    unchecked: frozenset[str] = frozenset()  # the targets without health checks
+    origin: Origin = Origin()  # of this run
     has_tags: bool = False
     changing_tasks: frozenset[str] = frozenset()
     handlers: dict[str, list[str]] = {}  # with their causes
@@ -81,6 +87,7 @@ class NoteKeeper:
         self._target: Target | None = None
         self._found = self._note = Note()  # before this run's first change, and now
         self._stored: Note = Note()  # as last read or written
+        self._stored_text = msgspec.json.encode(self._stored)  # its sets may be in any order
         self._has_changed = False
         self._changed_by = ""  # another run, since this one's first change
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
@@ -115,27 +122,46 @@ class NoteKeeper:
 
     @property
     def earlier_rollouts(self) -> EarlierRollouts:
-        note, has_later_apply = self._note, self._has_apply_since_halt()
-        is_recorded = note.broken_by in self._settings.known_runs and not has_later_apply
-        halts = tuple(
-            halt
-            for halt in note.halts
-            if halt.target in self._settings.halts_count_at
-            and halt.run.id not in self._settings.known_runs
-        )
-        passed = {run.id: run.started_at for run in note.runs if run.started_at <= note.passed_at}
-        earlier = EarlierRollouts(
-            has_later_apply=has_later_apply,
-            passed_at=note.passed_at,
-            halts=halts,
-            passed_tasks={t: passed[run] for t, run in note.changed_by.items() if run in passed},
-        )
-        if is_recorded:
-            return earlier
+        note, handlers = self._note, self._settings.handlers
+        broke, starts = Run(note.broken_by, note.broken_at), [run.started_at for run in note.runs]
+        since = note.runs[note.runs.index(broke) :] if broke in note.runs else note.runs
+        suspect_runs = {broke, *since} if note.broken_at else note.runs[-1:]
+        breaking_runs = {run.id for run in suspect_runs if note.broken_at}
+        last_pass = starts.index(note.passed_at) if note.passed_at in starts else 0
         ran = {task for task, run in note.changed_by.items() if run == note.broken_by}
-        handlers = self._settings.handlers
         restarts = tuple(key for key in handlers if key in ran and ran.isdisjoint(handlers[key]))
-        return replace(earlier, broken_at=note.broken_at, breaking_handlers=restarts)
+        return EarlierRollouts(
+            has_later_apply=self._has_apply_since_halt(),
+            broken_at=note.broken_at,
+            passed_at=note.passed_at,
+            halts=note.halts,
+            suspect_runs=frozenset(suspect_runs),
+            overtaken_runs=frozenset(note.runs[:last_pass]),
+            breaking_tasks=frozenset(t for t, by in note.changed_by.items() if by in breaking_runs),
+            breaking_handlers=restarts,
+        )
+
+    @property
+    def halts(self) -> tuple[Halt, ...]:
+        """The note's entries. The record stands in only if there is no note at all."""
+        if self._note == Note():
+            return self._settings.recorded_halts.get(self._name, ())
+        return self._note.halts
+
+    @property
+    def own_stop(self) -> Stop | None:
+        """The rollout that has stopped at this target. No note tells of an interrupted soak."""
+        note, recorded = self._note, self._settings.recorded_stops.get(self._name)
+        if note.broken_at:
+            run, tasks = Run(note.broken_by, note.broken_at), self.earlier_rollouts.breaking_tasks
+            return Stop(run=run, origin=note.broken_origin, tasks=tasks, is_broken=True)
+        if recorded is None or self._has_changed or self._has_apply_since_halt():
+            return None
+        return recorded if note == Note() or not recorded.is_broken else None
+
+    @property
+    def _name(self) -> str:
+        return self._target.name if self._target else ""
 
     def overtaken_tasks(self) -> dict[str, str]:
         """Map the tasks that another checkout has applied since the retried run to its run."""
@@ -164,8 +190,8 @@ class NoteKeeper:
         """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
         await self._update(partial(self._settled, left, statuses))
 
-    async def note_halts(self, halts: Iterable[Halt]) -> None:
-        await self._update(partial(replace, halts=tuple(halts)))
+    async def note_halts(self, halts: Collection[Halt]) -> None:
+        await self._update(partial(with_halts, halts))
 
     async def note_health(
         self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
@@ -187,7 +213,7 @@ class NoteKeeper:
             runs=_latest([*note.runs, self._run]),
             due=tuple(dict.fromkeys([*note.due, *added])),
             done=tuple(due for due in note.done if due not in added),
-            halts=tuple(halt for halt in note.halts if task not in halt.suspects),
+            halts=tuple(replace(halt, suspects=halt.suspects - {task}) for halt in note.halts),
         )
 
     def _settled(self, left: Collection[Due], statuses: Mapping[str, str], note: Note) -> Note:
@@ -198,8 +224,8 @@ class NoteKeeper:
             runs = {run.id for run in note.runs}
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
             note = replace(note, changed_by=kept | latest)
-        if not (self._settings.has_waves or self._settings.has_tags):  # it takes over from a halt
-            note = replace(note, broken_at="", broken_by="")
+        if self._name in self._settings.unchecked and not self._settings.has_tags:
+            note = _not_broken(note)  # nothing would ever find it healthy
         if not self._settings.handlers:
             return note
         unknown = self._due_from_other_controllers()
@@ -221,18 +247,35 @@ class NoteKeeper:
             return note
         before = None if health.phase == "before" else earlier.get("before")
         if health.verdict == "healthy":
-            # A pass closes earlier halts. With tags, it must have included a suspect of theirs.
-            may_close = not self._settings.has_tags or note.halts != self._found.halts
-            passed_at = self._run.started_at if before and may_close else note.passed_at
-            return replace(note, passed_at=passed_at, broken_at="", broken_by="")
+            if before and not self._settings.has_tags:
+                note = replace(note, passed_at=self._run.started_at)
+            halts = (self._after_pass(halt, in_rollout=bool(before)) for halt in note.halts)
+            return replace(_not_broken(note), halts=tuple(halts))
         if health.verdict and before and any(e.verdict == "healthy" for e in earlier.values()):
-            broken = replace(note, broken_at=self._run.started_at, broken_by=self._run.id)
-            return replace(broken, passed_at=self._found.passed_at)
+            gone_on = {halt.key for halt in self._found.halts if halt.has_gone_on}
+            return replace(
+                note,
+                broken_at=self._run.started_at,
+                broken_by=self._run.id,
+                broken_origin=self._settings.origin,
+                passed_at=self._found.passed_at,  # a failed soak takes the pass back
+                halts=tuple(replace(halt, has_gone_on=halt.key in gone_on) for halt in note.halts),
+            )
         return note
 
+    def _after_pass(self, halt: Halt, *, in_rollout: bool) -> Halt:
+        """Note if the broken target was left out, or a suspect has proved harmless without it."""
+        found = next((each for each in self._found.halts if each.key == halt.key), halt)
+        has_got_suspect = halt.suspects != found.suspects
+        if self._settings.has_tags:  # they may have left out the bad task
+            goes_on = has_got_suspect and not halt.suspects
+        else:
+            goes_on = has_got_suspect or (in_rollout and halt.target in self._settings.left_out)
+        return replace(halt, has_gone_on=True) if goes_on else halt
+
     def _has_apply_since_halt(self) -> bool:
-        halted = self._settings.halted_runs.get(self._target.name) if self._target else None
-        return halted in [run.id for run in self._found.runs[:-1]]
+        stop = self._settings.recorded_stops.get(self._name)
+        return stop is not None and stop.run.id in [run.id for run in self._found.runs[:-1]]
 
     def _runs_since_retried(self) -> list[str]:
         """Return the unknown runs since. Clocks decide if the retried run left no trace here."""
@@ -276,6 +319,7 @@ class NoteKeeper:
             if is_new or self._run in stored.runs:
                 self._changed_by = last.id
         self._note = self._stored = stored
+        self._stored_text = text.strip().encode()
         return stored
 
     async def _update(self, edit: Callable[[Note], Note]) -> None:
@@ -283,13 +327,25 @@ class NoteKeeper:
             if not (self.may_write and self._target) or (note := edit(self._note)) == self._note:
                 return
             name, encode = self._target.note_file, msgspec.json.encode
-            newer = await exchange(self._target, name, encode(note), known=encode(self._stored))
+            newer = await exchange(self._target, name, encode(note), known=self._stored_text)
             if newer:
                 note = edit(self._take_over(newer))
                 await write_file(self._target, name, encode(note))
             elif newer is not None:
-                self._stored = note
+                self._stored, self._stored_text = note, encode(note)
             self._note = note
+
+
+def with_halts(halts: Iterable[Halt], note: Note) -> Note:
+    """Add the entries that a note lacks. To make room, those without suspects go first."""
+    known = {halt.key for halt in note.halts}
+    entries = [*note.halts, *(halt for halt in halts if halt.key not in known)]
+    kept = sorted(entries, key=lambda halt: bool(halt.suspects))[-MAX_HALTS:]
+    return replace(note, halts=tuple(halt for halt in entries if halt in kept))
+
+
+def _not_broken(note: Note) -> Note:
+    return replace(note, broken_at="", broken_by="", broken_origin=None)
 
 
 def _latest(entries: Iterable[T]) -> tuple[T, ...]:

@@ -81,6 +81,11 @@ class Halt(msgspec.Struct, frozen=True, kw_only=True):
     own_digest: str = ""  # with this target's variables, in case ``target`` leaves the inventory
     has_gone_on: bool = False  # an apply has since passed here, without waiting for ``target``
 
+    @property
+    def key(self) -> tuple[Run, str]:
+        """What the copies of this entry on all targets have in common."""
+        return self.run, self.target
+
 
 class Note(msgspec.Struct, frozen=True, kw_only=True):
     """What a target remembers of one playbook. Each time is the start of a run, or empty."""

@@ -16,7 +16,7 @@ from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.module import ItemResult, Module, Requirements
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
-from preflight.notes.answers import NotedHandler
+from preflight.notes.answers import AreEdited, NotedHandler
 from preflight.notes.changes import ChangeSettings, ChangeTracker
 from preflight.notes.keeper import NoteKeeper, NoteSettings
 from preflight.notes.storage import Due
@@ -139,6 +139,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     gallery: Gallery | None = None
     state: StateStore | None = None
     notes: NoteSettings | None = None
+    are_edited: AreEdited | None = None
     change_settings: ChangeSettings | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (

@@ -33,7 +33,7 @@ from preflight.events import (
 )
 from preflight.events.types import RECORD_FORMAT
 from preflight.events.warning_gate import warning_event
-from preflight.notes.answers import HaltedChanges
+from preflight.notes.answers import BlameAbsent
 from preflight.plan.planner import TargetPlan
 from preflight.project.checkout import Checkout
 from preflight.run.context import RunContext
@@ -71,7 +71,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     has_health: bool = False
     health_only: bool = False
     lacks_approved_target: bool = False
-    halted_changes: HaltedChanges | None = None
+    halted_changes: BlameAbsent | None = None
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
     halted_at: list[str] = []

@@ -194,18 +194,26 @@ class NamedWarning(Problem):
     """A warning. Its ``message`` is its ``text`` after the names of the ``tasks`` it concerns.
 
     ``is_waived`` means that its task ignores it. ``str()`` leaves out the name: see ``labelled``.
+    One that ``is_advisory`` stays a warning even if the project has made its name an error.
     """
 
-    __slots__ = ("is_waived", "name", "tasks", "text")
+    __slots__ = ("is_advisory", "is_waived", "name", "tasks", "text")
 
     def __init__(
-        self, name: Warn, text: str, *, tasks: Sequence[str] = (), is_waived: bool = False
+        self,
+        name: Warn,
+        text: str,
+        *,
+        tasks: Sequence[str] = (),
+        is_waived: bool = False,
+        is_advisory: bool = False,
     ) -> None:
         super().__init__(_task_prefix(tasks) + text)
         self.name = name
         self.text = text
         self.tasks = tuple(tasks)
         self.is_waived = is_waived
+        self.is_advisory = is_advisory
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, NamedWarning) and self._identity() == other._identity()
@@ -227,13 +235,20 @@ class NamedWarning(Problem):
     def at(self, place: Problem) -> NamedWarning:
         """Return this warning at the location of ``place``."""
         moved = NamedWarning(self.name, self.text, tasks=self.tasks, is_waived=self.is_waived)
+        moved.is_advisory = self.is_advisory
         moved.file, moved.line = place.file, place.line
         moved.column, moved.pointer = place.column, place.pointer
         return moved
 
     def with_text(self, text: str) -> NamedWarning:
         """Return this warning with another text, such as its own after a path."""
-        return NamedWarning(self.name, text, tasks=self.tasks, is_waived=self.is_waived).at(self)
+        return NamedWarning(
+            self.name,
+            text,
+            tasks=self.tasks,
+            is_waived=self.is_waived,
+            is_advisory=self.is_advisory,
+        ).at(self)
 
 
 class OwnCommitWarning(NamedWarning):

@@ -50,7 +50,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         """Return the error for ``problems`` and the warnings that are errors, with the others."""
         errors, others = list(problems), list[NamedWarning]()
         for warning in self.visible(warnings):
-            if self.is_error(warning.name):
+            if self.is_error(warning.name) and not warning.is_advisory:
                 errors.append(warning.with_text(error_text(warning.text, warning.name)))
             else:
                 others.append(warning)
@@ -59,7 +59,9 @@ class WarningPolicy(msgspec.Struct, frozen=True):
 
 def _merged(group: Sequence[NamedWarning]) -> NamedWarning:
     first, tasks = group[0], [task for warning in group for task in warning.tasks]
-    return NamedWarning(first.name, first.text, tasks=tasks).at(first)
+    return NamedWarning(first.name, first.text, tasks=tasks, is_advisory=first.is_advisory).at(
+        first
+    )
 
 
 def error_text(text: str, name: str) -> str:

@@ -17,7 +17,10 @@ import threading
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from queue import SimpleQueue
+
+from msgspec.structs import replace
 
 from preflight import debug_log
 from preflight.control import RunControl
@@ -39,7 +42,13 @@ from preflight.engine.workers.messages import (
     ToWorker,
     WorkerSetup,
 )
-from preflight.engine.workers.proxies import Caller, RemoteOperator, RemoteScheduler, RemoteState
+from preflight.engine.workers.proxies import (
+    Caller,
+    RemoteOperator,
+    RemoteScheduler,
+    RemoteState,
+    are_edited,
+)
 from preflight.engine.workers.stdio import Input, Output, exit_now
 from preflight.errors import ConfigError
 from preflight.events import Diagnostic, Event
@@ -75,6 +84,7 @@ class Worker:
         self._main = Caller(send)
         state = RemoteState(setup.config.tracked_tasks, self._main)
         context = setup.config.create_context(bus, self._control, self._trace, self._hide, state)
+        context = replace(context, are_edited=partial(are_edited, self._main))
         context.sudo.operator = self._operator = RemoteOperator(send)
         self._notices = context.shown_notices
         self._runs = {plan.host.name: TargetRun(plan, context) for plan in setup.plans}

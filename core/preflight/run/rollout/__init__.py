@@ -8,7 +8,7 @@ The five rules, and where each is decided:
 3. Targets that are already unhealthy go last: :mod:`.waves`.
 4. A changed target that fails or ends unhealthy counts against the limit: :mod:`.judging`.
 5. After a halt, the next rollout begins with the targets that it broke: :mod:`.outcome`.
-   A check names them with :mod:`.open_halt`.
+   Other checkouts find them with :mod:`.halt_rules`, which also decides for a plain apply.
 
 :mod:`.driver` runs the waves in the main process. Targets reach it only through :mod:`.gate`.
 """

@@ -27,9 +27,10 @@ from preflight.events import (
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.events.warning_gate import warning_event
-from preflight.notes.answers import HaltedChanges
+from preflight.notes.answers import BlameAbsent
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
+from preflight.run.rollout.halt_rules import goes_first
 from preflight.run.rollout.held_changes import HeldChanges, free_to_change
 from preflight.run.rollout.judging import Judge, describe
 from preflight.run.rollout.members import (
@@ -41,7 +42,6 @@ from preflight.run.rollout.members import (
     Members,
     State,
 )
-from preflight.run.rollout.open_halt import halts_of_silent, noted_halts, stopped_at
 from preflight.run.rollout.planning import going_on_without
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.versions import Versions
@@ -49,6 +49,7 @@ from preflight.run.rollout.watching import MemberRun, Watcher
 from preflight.run.rollout.waves import WaveFormer, is_all_at_once
 from preflight.run.scheduling.barriers import Barriers
 from preflight.system.listing import first_few
+from preflight.warnings import Warn
 
 _MAX_NAMES = 8
 _CHECKS_PER_SOAK = 10
@@ -67,7 +68,7 @@ class Rollout:
         concurrency: int,
         *,
         is_retry: bool,
-        halted_changes: HaltedChanges | None,
+        halted_changes: BlameAbsent | None,
     ) -> None:
         self._halted_changes = halted_changes
         self._is_retry = is_retry
@@ -87,7 +88,9 @@ class Rollout:
         self._turns: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
         self._updated = asyncio.Event()
         self._sources: Sources = {}  # as each was first used
-        self._unselected_halts: list[str] = []  # where other checkouts' rollouts have stopped
+        self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
+        has_fleet = context.notes is not None and context.notes.has_fleet
+        self._is_strict = has_fleet and context.warning_gate.policy.is_error(Warn.ROLLOUT_STOPPED)
         self._wave = 0
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
@@ -122,6 +125,13 @@ class Rollout:
             return
         await self._recall_earlier_halts()
         self._emit_plan()
+        if self._is_strict and self._unselected_halts:
+            name = self._unselected_halts[0]
+            self._halt(
+                f"this change broke {name}, which is not selected: fix or revert the change, "
+                f"or select {name} too"
+            )
+            return
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
             needs = {member: member.first_check.needs for member in queue}
@@ -139,11 +149,12 @@ class Rollout:
         notes = {each.name: each.first_check.earlier for each in members if each.has_reported}
         if is_all_at_once(self._plan):
             notes.clear()
-        for name in stopped_at((), {n: noted_halts(n, each) for n, each in notes.items()}, notes):
-            members[name].is_resumed = True
+        for name in notes:
+            members[name].is_resumed |= goes_first(name, notes)
         if self._halted_changes:
             absent = [member.name for member in self._absent()]
-            blamed = await self._halted_changes(absent, halts_of_silent(notes))
+            needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
+            blamed = await self._halted_changes(absent, notes, needs)
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
 
@@ -376,7 +387,7 @@ class Rollout:
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
         absent = [m.name for m in self._absent() if m not in self._held.absent]
-        if waves and (left_out := [*absent, *self._unselected_halts]):
+        if waves and (left_out := absent + ([] if self._is_strict else self._unselected_halts)):
             self._emit(warning_event(going_on_without(left_out)))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:

@@ -9,11 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from msgspec.structs import replace
-
 from preflight.events import Event, NotedHalts, RunStarted, TargetFinished
-from preflight.notes.answers import EarlierRollouts
-from preflight.notes.storage import Halt
 
 
 def stopped_at(
@@ -29,30 +25,6 @@ def stopped_at(
     }
     settled = {name for name, note in notes.items() if note.has_later_apply}
     return noted | (set(recorded) - settled)
-
-
-def noted_halts(target: str, earlier: EarlierRollouts, changes: Collection[str] = ()) -> NotedHalts:
-    """Return what a machine's note says about halts, given the tasks that would change it."""
-    halts = (halt for halt in earlier.halts if not halt.suspects.isdisjoint(changes))
-    broken_at = {halt.target: halt.run.started_at for halt in halts}
-    if earlier.broken_at:
-        broken_at[target] = earlier.broken_at
-    return NotedHalts(
-        broken_at=broken_at, passed_at=earlier.passed_at, has_later_apply=earlier.has_later_apply
-    )
-
-
-def halts_of_silent(notes: Mapping[str, EarlierRollouts]) -> list[Halt]:
-    """Return what the machines that have answered know about broken ones that have not.
-
-    A task is no longer a suspect once a later run has changed a machine with it, which then passed.
-    """
-    passes = [each for note in notes.values() for each in note.passed_tasks.items()]
-    halts = {halt for note in notes.values() for halt in note.halts if halt.target not in notes}
-    return [
-        replace(halt, suspects=halt.suspects - {t for t, at in passes if at > halt.run.started_at})
-        for halt in halts
-    ]
 
 
 class OpenHalt:

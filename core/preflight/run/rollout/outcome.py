@@ -50,6 +50,7 @@ class RolloutOutcome(msgspec.Struct):
     called: set[str] = set()
     failed_but_healthy: set[str] = set()
     failed: set[str] = set()
+    healthy_before: set[str] = set()
     applied: dict[str, dict[str, Basis]] = {}  # by target and task
     halt: RolloutChanged | None = None
     is_overtaken: bool = False  # another run has changed a target since this one did
@@ -69,9 +70,12 @@ class RolloutOutcome(msgspec.Struct):
         checked = self.unproven & self.called & self._latest.keys()
         return {name for name in checked if self._latest[name].verdict == "unhealthy"}
 
+    def has_broken(self, target: str) -> bool:
+        return target in self.unhealthy or self._went_silent(target)
+
     def tasks_to_blame(self, target: str) -> set[str]:
         """Return the tasks that changed a target which then broke, and no target that passed."""
-        if target not in self.unhealthy and not self._went_silent(target):
+        if not self.has_broken(target):
             return set()
         passed = (self.applied.get(name, ()) for name in self.changed - self.unproven)
         return set(self.applied.get(target, ())).difference(*passed)
@@ -88,6 +92,11 @@ class RolloutOutcome(msgspec.Struct):
         return target in self._disconnected
 
     def update(self, event: Event) -> None:
+        if isinstance(event, HealthChecked) and (event.phase, event.verdict) == (
+            "before",
+            "healthy",
+        ):
+            self.healthy_before.add(event.target)
         match event:
             case RunStarted() if event.rollout is not None:
                 self._in_waves = True

@@ -7,7 +7,6 @@ from itertools import chain, repeat
 
 from msgspec.structs import replace
 
-from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem
 from preflight.events import PlannedWave, RolloutPlan
 from preflight.plan.offline import OfflineRenderer
@@ -121,17 +120,11 @@ def left_behind(passed: Collection[str]) -> NamedWarning:
 
 
 def going_on_without(resumed: Collection[str]) -> NamedWarning:
-    return Warn.ROLLOUT_STOPPED.saying(
+    text = (
         f"going on without {first_few(sorted(resumed), _MAX_NAMES)}, where a rollout stopped: "
         "if that change is still bad, the next target to get it will break"
     )
-
-
-def without_waves(halted_at: Collection[str]) -> NamedWarning:
-    names = first_few(sorted(halted_at), _MAX_NAMES)
-    return Warn.ROLLOUT_STOPPED.saying(
-        f"the last rollout stopped at {names}: {Advice.WITHOUT_WAVES}"
-    )
+    return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
 
 
 def _members(project: Project, name: str) -> list[str]:

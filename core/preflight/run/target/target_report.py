@@ -8,6 +8,7 @@ from preflight.control import CancelRequest
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import (
     Diagnostic,
+    HaltNotice,
     HealthChecked,
     HealthPhase,
     NotedHalts,
@@ -50,6 +51,7 @@ class TargetReport:
         self.objection: NamedWarning | None = None
         """A warning that is set to ``error``, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
+        self.halts: list[HaltNotice] = []
         self.has_unreviewed_change = False
         """Whether the target was refused, or failed, only because it differs from the review."""
         self.ending = ""
@@ -68,7 +70,7 @@ class TargetReport:
                 tasks=[
                     PlannedTask(
                         key=task.key,
-                        name=_display_name(task, plan),
+                        name=display_name(task, plan),
                         module=task.module,
                         barrier=task.barrier,
                         background=task.in_background,
@@ -77,11 +79,11 @@ class TargetReport:
                     for task in plan.tasks
                 ],
                 actions=[
-                    PlannedAction(key=action.key, name=_display_name(action, plan), uses=action.ref)
+                    PlannedAction(key=action.key, name=display_name(action, plan), uses=action.ref)
                     for action in actions_of(plan.tasks)
                 ],
                 health=[
-                    PlannedTask(key=task.key, name=_display_name(task, plan), module=task.module)
+                    PlannedTask(key=task.key, name=display_name(task, plan), module=task.module)
                     for task in plan.health
                 ],
             )
@@ -253,10 +255,11 @@ class TargetReport:
             reason=reason,
             message=message,
             elapsed_ms=round((time.monotonic() - self.start) * 1000, 1),
-            health_of_apply=[_display_name(check, self._plan) for check in checks],
+            health_of_apply=[display_name(check, self._plan) for check in checks],
             health_digest=self.health_digest,
             last_change=self.change_tracker.written,
             noted_halts=self.noted_halts,
+            halts=self.halts,
             warning=warning,
             no_contact=no_contact,
         )
@@ -271,7 +274,7 @@ class TargetReport:
         self.ending = "left_alone" if was_left_alone(event) else own
 
 
-def _display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:
+def display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:
     """Render a task's name if that is possible without the target."""
     if not has_template(task.name):
         return task.name

@@ -5,7 +5,8 @@
 
 A rollout visits the target twice, and holds no connection in between. The first visit has a silent
 check in place of the tasks, and is the only one if the target is up to date. So has the apply of a
-target that must not be changed, because a warning about it is set to ``error``.
+target that must not be changed, because a warning about it is set to ``error``. A plain apply that
+may bring a held change also begins with that check.
 """
 
 from __future__ import annotations
@@ -24,19 +25,17 @@ from preflight.events import Counts, HealthChecked, HealthPhase
 from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
 from preflight.launchers.last_change import announce_change
-from preflight.notes.answers import EarlierRollouts
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
 from preflight.project.templating.derived import DerivedSecrets
 from preflight.project.templating.scope import Scope
 from preflight.run.context import RunContext, TargetContext
+from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.review.health_review import health_difference, health_digest
 from preflight.run.review.target_review import TargetReview
 from preflight.run.rollout.gate import Gate, Stage
-from preflight.run.rollout.open_halt import noted_halts
-from preflight.run.rollout.planning import without_waves
 from preflight.run.rollout.turn import Turn
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
@@ -44,16 +43,15 @@ from preflight.run.scheduling.offline_targets import connect_when_online
 from preflight.run.target.ansible_facts import collect_ansible_facts
 from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
+from preflight.run.target.halt_guard import HaltGuard
 from preflight.run.target.health import evaluate_health
 from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
-from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.target_report import TargetReport
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
-from preflight.warnings import Warn
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""
@@ -140,17 +138,45 @@ class TargetRun:
             return await self._check_first(first, context, turn)
         if report.objection and not context.dry_run:
             return await self._check_first(FirstCheck(plan, context, rendered, barriers), context)
-        if not (turn or context.dry_run) and await self._stops_for_halt(context):
-            return report.objected
-        if turn and not await self._unless_cancelled(partial(turn.begin, context)):
+        if turn is None:
+            return await self._run_without_waves(context, rendered, review, slot, barriers)
+        if not await self._unless_cancelled(partial(turn.begin, context)):
             return None
-
-        asking = replace(context, on_checked=turn.ask) if turn else context
+        asking = replace(context, on_checked=turn.ask)
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
-        earlier = self._note.earlier_rollouts
+        return await self._run_tasks(tasks, context)
+
+    async def _run_without_waves(
+        self,
+        context: TargetContext,
+        rendered: dict[int, TaskInputs],
+        review: TargetReview,
+        slot: Slot,
+        barriers: BarrierGroup,
+    ) -> Ending:
+        """Run a check or a plain apply, which must heed the halts in the target's note."""
+        plan, report, guard = self._plan, self.report, HaltGuard(self._plan, context)
+        await guard.load()
+        changes = set[str]()
+        if guard.must_check_first:
+            first = FirstCheck(plan, context, rendered, barriers)
+            await first.run()
+            changes = guard.changes(first.outcomes.statuses)
+        if not context.dry_run and (error := guard.warn(changes)):
+            ending = partial(report.failed, error)
+        else:
+            is_guarded = guard.has_entries and not context.dry_run
+            guarded = replace(context, on_checked=guard.before_change) if is_guarded else context
+            tasks = ReportedPass(plan, guarded, rendered, review, slot, barriers)
+            ending = await self._run_tasks(tasks, context)
+            changes = guard.changes(tasks.outcomes.statuses if context.dry_run else {})
+            guard.warn(changes)
+        report.halts, report.noted_halts = guard.notices(changes), guard.noted_halts(changes)
+        return ending
+
+    async def _run_tasks(self, tasks: ReportedPass, context: TargetContext) -> Ending:
+        report = self.report
         await self._run_pass(tasks)
-        if earlier != EarlierRollouts() and not turn:
-            report.noted_halts = noted_halts(self.name, earlier, tasks.outcomes.changed)
         if report.objection and (self.counts.changed or self.counts.failed):
             return report.objected
         await self._settle_notes(context)
@@ -175,20 +201,6 @@ class TargetRun:
             reason, message = Reason.NOT_AS_REVIEWED, f"nothing was changed, because {difference}"
             return partial(self.report.finished, "refused", reason=reason, message=message)
         return None
-
-    async def _stops_for_halt(self, context: TargetContext) -> bool:
-        """If a halt is an error, an apply without waves must ask each note before any change."""
-        earlier, is_error = self._note.earlier_rollouts, context.warning_gate.policy.is_error
-        is_noted = (
-            context.notes and context.notes.has_fleet and (earlier.broken_at or earlier.halts)
-        )
-        if not (is_noted and is_error(Warn.ROLLOUT_STOPPED)):
-            return False
-        check = SilentPass(self._plan, context)
-        await check.run()
-        if names := noted_halts(self.name, earlier, check.outcomes.changed).broken_at:
-            self.report.objection = without_waves(names)
-        return bool(names)
 
     async def _run_pass(self, tasks: TaskPass) -> None:
         self.report.outcomes = tasks.outcomes  # they also count after an internal error
