@@ -112,11 +112,11 @@ class TargetStatus(msgspec.Struct, frozen=True):
         ]
 
     def _unless_outdated(self, health: Health) -> Health:
-        """Withdraw a verdict after a move, and a good one after an apply from another checkout."""
+        """Withdraw a verdict after a move, and after a later apply from any checkout."""
         if health.at < self.sighting.moved_at:
             return replace(health, verdict="unknown", reason="it was checked at another address")
         change = self.last_change
-        if change is None or change.playbook != health.playbook or health.verdict != "healthy":
+        if change is None or change.playbook != health.playbook:
             return health
         if health.at < change.at <= self.sighting.seen_at:  # else the colleague's clock is ahead
             reason = "changed since its health was last checked"
