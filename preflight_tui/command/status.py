@@ -164,6 +164,7 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "pending": status.pending,
         "playbooks": _playbooks(assessment),
         "reasons": [_reason(each) for each in (*assessment.uncertainties, *assessment.ignored)],
+        "halts": status.halts,
         "restart_due": restart if history.restart_cause else None,
         "health": _without(status.health, "check_keys", "failed_check"),
     }

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from preflight.events.masking.credentials import has_credential, without_credentials
 
 if TYPE_CHECKING:
+    from preflight.project.rollout import RolloutOptions
     from preflight.request import Request
 
 _SECRET_NAME = re.compile(
@@ -102,7 +103,7 @@ def arguments(invocation: Invocation, command: str) -> Iterator[str]:
         for name in request.ignored_warnings:
             yield from flag("--ignore-warning", name)
     if command == "apply":
-        yield from rollout_flags(request)
+        yield from rollout_flags(request.rollout)
     yield from flag("--cluster", without_credentials(request.cluster))
     repeats_an_apply = command == "apply" and not request.dry_run
     for name, words in (_SETTINGS | _LIMITS if repeats_an_apply else _SETTINGS).items():
@@ -110,8 +111,7 @@ def arguments(invocation: Invocation, command: str) -> Iterator[str]:
             yield from [f"--{name.replace('_', '-')}", *words(request.settings[name])]
 
 
-def rollout_flags(request: Request) -> Iterator[str]:
-    options = request.rollout
+def rollout_flags(options: RolloutOptions) -> Iterator[str]:
     flags = {"--waves": options.waves, "--soak": options.soak, "--max-failed": options.max_failed}
     for name, value in flags.items():
         if value is not None:

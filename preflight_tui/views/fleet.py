@@ -13,6 +13,7 @@ from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.events.types import UNREACHABLE
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
+from preflight.history.halts import describe_halt
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
@@ -212,6 +213,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
         *(_failure_reasons(status, now) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
+        *map(describe_halt, status.halts),
         *_pending_reasons(status),
         *(
             f"health unknown: {health.reason}"
@@ -335,7 +337,8 @@ def _pending_reasons(status: TargetStatus) -> Iterator[str]:
         yield "it differed from the review"
     if status.history.restart_cause:
         yield _CAUSES[Cause.RESTART]
-    if names:
+    held = {key for halt in status.halts if halt.kind == "held" for key in halt.tasks}
+    if any(task.run_key not in held for task in assessment.pending):
         is_clear = state_of(status) is not State.FAILED  # an error may count the changes made
         title = pluralize(len(names), "change") if is_clear else "still to do"
         yield f"{title}: {first_few(names, _MAX_NAMED_TASKS)}"

@@ -40,7 +40,7 @@ REFUSED = Outcome("refused", "error", "error")
 UNKNOWN = Outcome("in an unknown state", "error", "error")
 HEALTH_UNKNOWN = Outcome("of unknown health", "warning", "warning")
 NOT_AS_REVIEWED = Outcome("not as reviewed", "warning", "warning")
-LEFT_ALONE = Outcome("left alone", "warning", "warning")  # it has a newer commit
+LEFT_ALONE = Outcome("left alone", "warning", "warning")  # for a newer commit, or a held change
 NOT_APPROVED = Outcome("not approved", "warning", "warning")
 OPEN_HALT = Outcome("with an open halt", "warning", "warning")  # in a check
 CANCELLED = Outcome("cancelled", "cancelled", "cancelled")
@@ -145,7 +145,7 @@ class Outcomes:
             return LEFT_AS_BEFORE
         if machine in self._changed:
             return WOULD_CHANGE if self._is_check else CHANGED
-        if machine in self._waves.open_halt.targets:
+        if self._is_check and machine in self._problems.halts.stopped_at:
             return OPEN_HALT
         if Kind.NOT_APPROVED in kinds:
             return NOT_APPROVED

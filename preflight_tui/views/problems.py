@@ -34,6 +34,7 @@ from preflight.events.warning_gate import was_left_alone
 from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.differences import Differences
+from preflight_tui.views.halts import OpenHalts
 from preflight_tui.views.outlook import is_waiting
 from preflight_tui.views.own_names import Pattern
 from preflight_tui.views.reasons import explain
@@ -142,7 +143,7 @@ class Problems:
         """Called with each problem that the current event adds to its target, and the cause."""
         self.hides_output = False
         self.needs_apply = False  # a retry was refused, or may have no task to run
-        self.needs_waves = False  # a halt is open, and neither flags nor playbook have any
+        self.halts = OpenHalts()
         self.is_checkout_stale = False
         self.lacks_own_commit = False  # one that was applied from this very checkout
 
@@ -188,6 +189,7 @@ class Problems:
         return self._kinds.get(target, set())
 
     def __call__(self, event: Event) -> None:
+        self.halts(event)
         match event:
             case TaskStarted():
                 self._progress(event)
@@ -219,8 +221,6 @@ class Problems:
                 self.lacks_own_commit = True
             case Diagnostic(code=Warn.NEWER_COMMIT):
                 self.is_checkout_stale = True
-            case Diagnostic(code=Warn.ROLLOUT_STOPPED):
-                self.needs_waves = True
             case HealthChecked() if event.phase != "before":
                 self._health_checked(event)
             case TargetOpCancelled() if event.how == UNCONFIRMED:

@@ -62,6 +62,7 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     if grid.finished is not None:
         lines.append(label("exit", [(str(grid.finished.exit_code), "bold")], 8))
     lines += [label("halted", [(text, "error")], 8) for text in store.waves.halt_lines()[:1]]
+    lines += [label("halt", [(text, "warning")], 8) for text in store.problems.halts.lines()]
     if grid.run.retry_of:
         lines.append(label("origin", [(f"a retry of {plain(grid.run.retry_of)}", "")], 8))
     if record:
@@ -224,7 +225,7 @@ def exit_summary(
     duration = format_stopwatch(elapsed_s(store))
     outcomes = text_of(_outcomes(store, is_over=True))
     lines = [f"{plain(run.playbook)}: {state} in {duration}: {outcomes}"]
-    lines += [f"  {text}" for text in store.waves.halt_lines()]
+    lines += [f"  {text}" for text in (*store.waves.halt_lines(), *store.problems.halts.lines())]
     failures = find_problems(store)
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:

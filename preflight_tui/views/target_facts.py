@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from preflight.errors import Reason
 from preflight.events import status_word
 from preflight.history.findings import Assessment, Cause, Uncertainty
+from preflight.history.halts import describe_halt
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight_tui.views import fleet
 from preflight_tui.views.apps import app_details
@@ -70,6 +71,7 @@ def fact_lines(status: TargetStatus, now: float) -> list[Parts]:
         is_stated = each.cause is Cause.NO_LOGIN and status.reachable is False
         if not (each.is_failure or is_stated or fleet.is_implied(each, status)):
             lines.append(_uncertainty_line(each, now))
+    lines += [_fact("halt", (one_line(describe_halt(each)), "warning")) for each in status.halts]
     lines += _pending_lines(status, now)
     if change := status.last_change:
         who = f" by {plain(change.user)}" if change.user else ""

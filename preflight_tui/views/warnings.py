@@ -13,6 +13,7 @@ from preflight.events import Diagnostic, Event, PluginWarning, TargetFinished, T
 from preflight.warnings import Warn, named_text
 from preflight_tui.views.wording import first_few
 
+_SHOWN_FIRST = (Warn.NEWER_COMMIT, Warn.ROLLOUT_STOPPED, Warn.TASK_REMOVED)
 _MAX_NAMES = 5
 _MAX_TASKS = 2
 _MAX_REPEATS = 2  # after the first of one name and task
@@ -91,7 +92,7 @@ class Warnings:
                 name=event.code,
                 at=at,
                 repeats=kind if all(kind) and kind in self._kinds else None,
-                comes_first=event.code in (Warn.NEWER_COMMIT, Warn.TASK_REMOVED),
+                comes_first=event.code in _SHOWN_FIRST,
             )
             self._kinds.add(kind)
         warning = self._by_key[key]

@@ -21,7 +21,6 @@ from preflight.events import (
     TaskFinished,
     WaveChanged,
 )
-from preflight.run.rollout.open_halt import OpenHalt
 from preflight.run.rollout.outcome import RolloutOutcome
 from preflight_tui.views.clock import format_duration, format_stopwatch, parse_timestamp
 from preflight_tui.views.parts import Parts
@@ -63,10 +62,8 @@ class Waves:
         self.untouched: dict[str, None] = {}
         self.has_stopped_tasks = False  # the halt kept a change from a target that had begun
         self.outcome = RolloutOutcome()
-        self.open_halt = OpenHalt()  # in a check, of an earlier rollout
         self.changed = False
         self._soak_ends_at = 0.0
-        self._is_check = False
 
     def update(self, event: Event) -> None:
         """Apply one event."""
@@ -74,10 +71,6 @@ class Waves:
             self.plan = event.rollout
             self.passed_earlier = {name for wave in self.plan.waves for name in wave.passed}
             self._set_waves(self.plan.waves)
-        if isinstance(event, RunStarted):
-            self._is_check = event.mode == "check"
-        if self._is_check:
-            self.open_halt.update(event)
         if self.plan is None:
             return
         self.outcome.update(event)
@@ -160,7 +153,6 @@ class Waves:
         changed_earlier = {name for wave in resumed for name in wave.targets}
         unhealthy = self._still_unhealthy()
         troubles = {
-            "A halt is open: an earlier rollout stopped at": self.open_halt.targets,
             "Still unhealthy since an earlier rollout:": [
                 name for name in unhealthy if name in changed_earlier
             ],

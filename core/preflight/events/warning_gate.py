@@ -16,6 +16,8 @@ from preflight.warnings import NamedWarning, Warn, WarningPolicy
 from preflight.warnings.names import OwnCommitWarning
 from preflight.warnings.policy import error_text
 
+LEAVING_ALONE = (Warn.NEWER_COMMIT, Warn.ROLLOUT_STOPPED)
+
 
 def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Diagnostic:
     """Return the event that reports a warning."""
@@ -31,8 +33,8 @@ def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Di
 
 
 def was_left_alone(event: TargetFinished) -> bool:
-    """Return whether a target has failed only for its newer commit, before its first task."""
-    return event.warning == Warn.NEWER_COMMIT
+    """Return whether a target has run no task, only for its newer commit or a held change."""
+    return event.warning in LEAVING_ALONE
 
 
 class WarningError(PreflightError):

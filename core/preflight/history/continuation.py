@@ -16,9 +16,9 @@ from msgspec.structs import replace
 from preflight.events import HealthChecked
 from preflight.history.past_applies import past_applies
 from preflight.records.run_folders import PastRun
-from preflight.request import Request, load_request, retry_request, stored_overrides
+from preflight.request import Request, load_request, stored_overrides
 
-Way: TypeAlias = Literal["retry", "apply", "review"]
+Way: TypeAlias = Literal["apply", "review"]
 
 
 class Continuation(NamedTuple):
@@ -27,13 +27,6 @@ class Continuation(NamedTuple):
     way: Way
     request: Request
     newer_run: str = ""
-
-
-def continuation(run: PastRun) -> Continuation:
-    """Return how a finished run goes on. Raises :class:`ConfigError` if it cannot."""
-    if run.started is None or run.started.rollout is None:
-        return Continuation("retry", retry_request(run, ()))
-    return repetition(run)
 
 
 def repetition(run: PastRun) -> Continuation:

@@ -30,6 +30,9 @@ class Cause(StrEnum):
     RESTART = "restart"
 
 
+EDITS = (Cause.EDITED, Cause.SOURCES, Cause.VARIABLES)
+
+
 class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
     """Why some tasks of one playbook are not known to be up to date. ``tasks`` has names by key.
 

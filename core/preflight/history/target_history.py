@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from preflight.errors import Reason
 from preflight.events import (
     Event,
+    HaltNotice,
     HealthChecked,
     ItemFinished,
     RolloutPlanned,
@@ -30,7 +31,7 @@ from preflight.events import (
     decode,
 )
 from preflight.events.types import timestamp
-from preflight.events.warning_gate import was_left_alone
+from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
 from preflight.history.evidence import (
     WITHHELD,
     Attempt,
@@ -45,7 +46,6 @@ from preflight.history.evidence import (
 from preflight.records.run_folders import PastRun, RecordReader, is_pass
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
-from preflight.warnings import Warn
 
 _MAX_RESULTS = 10
 _MAX_MESSAGE_CHARS = 200
@@ -83,7 +83,7 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     @property
     def was_left_alone(self) -> bool:
-        return self.reason == Warn.NEWER_COMMIT
+        return self.reason in LEAVING_ALONE
 
 
 class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -113,7 +113,8 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     ``restart_cause`` names the task that needs a restart, as of ``restart_at``, or is empty.
     The dictionaries are keyed by playbook: ``started_checks`` has the keys of the health checks
     of its latest run, ``last_healthy`` its latest healthy verdict even if another has followed,
-    and ``applied_with`` the groups that its applies were started for.
+    ``applied_with`` the groups that its applies were started for, and ``halts`` what the target's
+    note last said of halted rollouts.
     """
 
     results: list[Result] = []
@@ -123,6 +124,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     started_checks: dict[str, list[str]] = {}
     last_healthy: dict[str, Health] = {}
     applied_with: dict[str, list[str]] = {}
+    halts: dict[str, list[HaltNotice]] = {}
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
     legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
 
@@ -274,6 +276,7 @@ class _Summary:
         elif isinstance(event, TargetFinished):
             self._end_health(run, event)
             if examines_tasks:
+                self._set_halts(reader, event)
                 self._finish_target(run, event)
         elif isinstance(event, TaskStarted) and event.phase == "apply" and examines_tasks:
             self._ledger(event.target).begin_change(run, event)
@@ -380,13 +383,26 @@ class _Summary:
             history.restart_at = task.ts
             history.restart_cause = (task.name or task.task) if due else ""
 
+    def _set_halts(self, reader: _Reader, event: TargetFinished) -> None:
+        """Store a run's notices. Only one that got through all tasks shows that a halt is over."""
+        playbook, halts = reader.run.playbook, self._history(event.target).halts
+        attempt = self._ledger(event.target).attempts.get(playbook)
+        is_plain = reader.started.rollout is None  # a rollout has no notices
+        is_through = event.status == "ok" or (is_plain and event.reason in _ABOUT_HEALTH)
+        earlier = halts.pop(playbook, [])
+        if is_through and not (attempt and attempt.has_tags):
+            earlier = []
+        latest = {(each.broke, each.applied.run_id): each for each in (*earlier, *event.halts)}
+        if latest:
+            halts[playbook] = [*latest.values()]
+
     def _finish_target(self, run: Run, event: TargetFinished) -> None:
         tasks_ended = replace(event, status="ok") if event.reason in _ABOUT_HEALTH else event
         self._ledger(event.target).finish_target(run, tasks_ended)
         result = self._result(event, run)
         message = _first_line(event.message) or result.message
         reason = event.no_contact or event.reason or result.reason
-        reason = Warn.NEWER_COMMIT.value if was_left_alone(event) else reason
+        reason = event.warning if was_left_alone(event) else reason
         result = replace(result, at=event.ts, status=event.status, message=message, reason=reason)
         self._set_result(event.target, run, None if event.status == "not_started" else result)
 

@@ -10,13 +10,11 @@ from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from preflight.history.findings import Cause
+from preflight.history.findings import EDITS, Cause
 from preflight.status.state import cannot_check, has_failed, is_pending, is_watched_by_a_rollout
 
 if TYPE_CHECKING:
     from preflight.status.targets import TargetStatus
-
-_EDITS = (Cause.EDITED, Cause.SOURCES, Cause.VARIABLES)
 
 
 class Condition(StrEnum):
@@ -101,7 +99,7 @@ _RULES: Sequence[tuple[Configuration, Callable[[TargetStatus], bool]]] = (
     (Configuration.PENDING, is_pending),
     (Configuration.BEHIND, _has_cause(Cause.MISSED)),
     (Configuration.UNKNOWN, cannot_check),
-    (Configuration.EDITED, _has_cause(*_EDITS)),
+    (Configuration.EDITED, _has_cause(*EDITS)),
     (Configuration.UNCHECKED, _needs_check),
 )
 

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from preflight.events import (
     Change,
+    HaltNotice,
     ItemFinished,
     LastChange,
     RolloutChanged,
@@ -25,7 +26,7 @@ from preflight.events import (
 )
 from preflight.events.types import timestamp
 from preflight.history.evidence import NOT_REACHED
-from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
+from preflight.history.findings import EDITS, Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory, summarize_runs
 from preflight.project.inventory.hosts import Host
 from preflight.records.apps import App, AppList
@@ -179,6 +180,18 @@ class TargetStatus(msgspec.Struct, frozen=True):
         return [each for each in found if each.cause is not Cause.RESTART]
 
     @property
+    def halts(self) -> list[HaltNotice]:
+        """The halts that broke the target, or hold a change that is pending and not edited."""
+        assessment = self.assessment or Assessment()
+        return [
+            halt
+            for playbook, halts in self.history.halts.items()
+            if playbook in assessment.playbooks
+            for halt in halts
+            if halt.kind == "broken" or _is_still_held(halt, playbook, assessment)
+        ]
+
+    @property
     def pending(self) -> int | None:
         """The number of pending tasks, or ``None`` if none is known to be but some may be."""
         if self.assessment is None:
@@ -197,6 +210,13 @@ class TargetStatus(msgspec.Struct, frozen=True):
             return ""
         times = [task.at for task in self.assessment.pending if task.at]  # a due task may have none
         return min(times or filter(None, self.assessment.playbooks.values()), default="")
+
+
+def _is_still_held(halt: HaltNotice, playbook: str, assessment: Assessment) -> bool:
+    edits = (e for e in assessment.uncertainties if e.cause in EDITS and e.playbook == playbook)
+    if halt.kind != "held" or any(halt.tasks.keys() & edit.tasks for edit in edits):
+        return False
+    return any(task.run_key in halt.tasks for task in assessment.pending)
 
 
 def _worst(verdicts: Sequence[Health]) -> Health | None:

@@ -25,8 +25,9 @@ from typing import Literal, TypeAlias, get_args
 import msgspec
 
 from preflight.errors import Reason
-from preflight.events import CheckOutcome, HealthChecked, TaskFinished
+from preflight.events import CheckOutcome, HaltNotice, HealthChecked, TaskFinished
 from preflight.events.masking import truncate
+from preflight.history.halts import describe_halt
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.watch import Kind
 from preflight.run.state.digests import canonical_json
@@ -157,10 +158,21 @@ class Observation:
         else:
             self._hidden.add(cause)
 
-    def add_drift(self, playbook: str, changes: dict[str, str], expected: Collection[str]) -> None:
+    def add_drift(
+        self,
+        playbook: str,
+        changes: dict[str, str],
+        expected: Collection[str],
+        halts: Sequence[HaltNotice] = (),
+    ) -> None:
         """Note the tasks that would change, by key and name. The ``expected`` ones always do."""
-        for key, name in changes.items():
-            if key in expected:
+        held = {key: halt for halt in halts if halt.kind == "held" for key in halt.tasks}
+        # The held ones go first, since a summary has the detail of only one.
+        for key, name in sorted(changes.items(), key=lambda change: change[0] not in held):
+            if key in held:
+                detail = f"{playbook}: {describe_halt(held[key])}"
+                self.found(task_cause(playbook, key), "drift", detail, name)
+            elif key in expected:
                 self.passed(task_cause(playbook, key))
             else:
                 detail = f"{playbook} would change: {name}"

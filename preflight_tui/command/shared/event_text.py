@@ -49,6 +49,7 @@ from preflight.events import (
     WaveChanged,
     status_word,
 )
+from preflight.warnings import Warn
 from preflight_tui.command.shared.action_totals import ActionTotal, ActionTotals
 from preflight_tui.command.shared.activity import Activity
 from preflight_tui.command.shared.colours import paint
@@ -521,15 +522,20 @@ class TextView:
 
     def _run_finished(self, event: RunFinished) -> None:
         self._write = self._write_summary
+        in_report: list[RunWarning] = []
         for warning in self._warnings if self._verbose else folded(self._warnings):
-            self._list_warning(warning)
+            if warning.name == Warn.ROLLOUT_STOPPED and warning.targets and not self._quiet:
+                in_report.append(warning)
+            else:
+                self._list_warning(warning)
         if self._quiet:
             self._list_failures(event)
         else:
             for line in self._waves.halt_lines()[:1]:
                 reason = without_causes(line, self._results)
                 self._write(self._join([("halted", "failed"), "  ", reason]))
-            for line in [[], *report_lines(self._results, event, self._invocation)]:
+            report = report_lines(self._results, event, self._invocation, warnings=in_report)
+            for line in [[], *report]:
                 self._write(paint(line, colour=self._colour))
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""

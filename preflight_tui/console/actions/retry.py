@@ -24,7 +24,9 @@ _NOT_RESUMABLE = "A retry would leave out tasks that are needed, so the whole pl
 
 def ask(app: Console) -> None:
     """Ask what to retry: the selected task, its target or all unfinished tasks."""
-    if _is_after_rollout(app) and app.store.waves.is_halted:
+    if _is_after_rollout(app) and (
+        app.store.waves.is_halted or app.store.problems.halts.has_refused
+    ):
         rollout_again.ask(app, "retry.task")
         return
     if not _can_retry(app) or _asks_for_whole(app, "retry.task"):
@@ -168,7 +170,9 @@ def _asks_for_whole(app: Console, key: str) -> bool:
 def _is_after_rollout(app: Console) -> bool:
     """Return whether a rollout has ended without success. It goes on by an apply, not a retry."""
     end = app.store.grid.finished
-    return app.over and app.store.waves.plan is not None and (end is None or end.exit_code != 0)
+    return (
+        app.over and rollout_again.is_the_way_on(app.store) and (end is None or end.exit_code != 0)
+    )
 
 
 def _retryable(app: Console) -> dict[int, list[int]]:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from preflight.engine.concurrent_runs import find_active_runs, without_released
 from preflight.errors import ConfigError
 from preflight.request import load_request, reviewed_request, write_reviewed
+from preflight_tui.console.actions import rollout_again
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.actions.variables import describe_overrides, variable_notes
 from preflight_tui.console.feed.source import request_error
@@ -67,14 +68,16 @@ def ask(app: Console) -> None:
         lines.append([(f"and {len(consequences) - _MAX_CONSEQUENCES} more", "warning")])
     if checks := list(app.store.differences.health_checks):
         lines += [[], [(f"Health checks: {one_line(first_few(checks, 3))}.", "")]]
-    if (run := app.store.grid.run) is not None and run.rollout_of_apply is not None:
+    halt_notes, waves = rollout_again.after_halt(app.store, request)
+    lines += halt_notes
+    if not waves and (run := app.store.grid.run) is not None and run.rollout_of_apply is not None:
         lines += [[], [(f"In {describe_plan(run.rollout_of_apply)}.", "")]]
     others = without_released(find_active_runs(project, review.approved, dry_run=False))
     if busy := sorted({target for other in others for target in other.targets}):
         lines.append(
             [(f"Another run, which includes {join_names(busy)}, has not ended.", "warning")]
         )
-    answer = Answer("apply.confirm", "Apply them", lambda: _apply(app))
+    answer = Answer("apply.confirm", "Apply them", lambda: _apply(app, *waves))
     ChoiceDialog("Apply", lines, answer).open(app)
 
 

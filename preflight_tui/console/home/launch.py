@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Literal, TypeAlias
 
 from preflight.errors import ConfigError
+from preflight.history.target_history import playbook_name
 from preflight.project.rollout import RolloutOptions
+from preflight.records.run_folders import runs_folder
+from preflight.request import load_request
 from preflight.run.rollout.planning import plan_waves
 from preflight.run.rollout.waves import is_all_at_once
 from preflight_tui.console.actions.targets import join_names
@@ -22,6 +26,8 @@ from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.cells import fit_width
+from preflight_tui.views.command_line import rollout_flags
+from preflight_tui.views.halts import halt_lines, noted_rollout
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.waves import describe_plan
@@ -32,6 +38,7 @@ Verb: TypeAlias = Literal["check", "review", "apply"]
 _COMMANDS = {"check": ["check"], "review": ["apply", "--review"], "apply": ["apply"]}
 _IN_WAVES = RolloutOptions(waves="1,25%,rest", soak="1m")
 _AT_ONCE = RolloutOptions(waves="rest", soak="0")
+_MAX_HALTS = 2
 _MAX_COMMAND_CHARS = 240  # keeps the dialog's answers on an 80x24 screen
 
 
@@ -133,6 +140,21 @@ def _waves_line(home: Session, options: RolloutOptions, names: Sequence[str]) ->
     return [[("All at once, without waves.", "")]] if len(names) > 1 else []
 
 
+def _halted_rollout(home: Session, playbook: str, names: Sequence[str]) -> RolloutOptions | None:
+    """Return the flags of a rollout that has halted, from the last check or else its own record."""
+    name, statuses = playbook_name(home.folder, Path(playbook)), home.statuses(names)
+    halts = [halt for status in statuses for halt in status.history.halts.get(name, ())]
+    if (noted := noted_rollout(halts)) is not None:
+        return noted
+    for status in statuses:
+        is_awaited = status.assessment and name in status.assessment.awaited
+        if is_awaited and (attempt := status.history.read_ledger().attempts.get(name)):
+            with suppress(ConfigError):  # the record is gone
+                return load_request(runs_folder(home.folder) / attempt.run_id).rollout
+    is_plain = home.reports.get(playbook, Report()).rollout == RolloutOptions()
+    return _IN_WAVES if halts and is_plain else None
+
+
 def _is_at_once(options: RolloutOptions) -> bool:
     return options.waves in (None, "rest", ["rest"]) and options.soak in (None, 0, "0", "0s")
 
@@ -168,13 +190,16 @@ def _start(
 ) -> None:
     """Start the run. An apply shows its command line and waits for a confirmation.
 
-    ``waves`` overrides the playbook's own rollout.
+    ``waves`` overrides the playbook's own rollout, and that of a halt.
     """
     app, path = home.app, display_path(playbook)
     path = f"./{path}" if path.startswith("-") else path
     flags = _flags(home, playbook)
+    halted = _halted_rollout(home, playbook, names) if verb == "apply" else None
     if waves is not None:
         flags += [f"--waves={waves.waves}", f"--soak={waves.soak}"]
+    elif halted is not None:
+        flags += rollout_flags(halted)
     command = [*_COMMANDS[verb], path, *home.target_args(names), *flags]
     if verb != "apply":
         app.start_run(command)
@@ -184,7 +209,10 @@ def _start(
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
     scope = [scope_line(home, home.playbook_label(playbook), names)]
     own = home.reports.get(playbook, Report()).rollout
-    rollout = waves.over(own) if waves else own
+    usual = halted.over(own) if halted else own
+    rollout = waves.over(own) if waves else usual
+    halts = (halt for status in home.statuses(names) for halt in status.halts)
+    scope += [[(text, "warning")] for text in halt_lines(halts)[:_MAX_HALTS]]
     scope += [*_waves_line(home, rollout, names), *cautions(home, names)]
     variables = home.choices.variables.get(playbook, ())
     scope += variable_notes(home.folder, Path(playbook), names, variables)
@@ -205,7 +233,7 @@ def _start(
         ),
     ]
     if len(names) > 1:
-        opposite = _IN_WAVES if _is_at_once(own) else _AT_ONCE
+        opposite = _IN_WAVES if _is_at_once(usual) else _AT_ONCE
         switch = partial(_start, home, verb, playbook, names, left_out, None if waves else opposite)
         label = "Switch to waves" if _is_at_once(rollout) else "Switch to all at once"
         answers.append(Answer("apply.waves", label, switch))

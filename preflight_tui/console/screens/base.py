@@ -162,7 +162,7 @@ class ConsoleScreen(BaseScreen):
     def hint_labels(self) -> dict[str, str]:
         """Return the labels that differ from the key table's now. An empty one hides its key."""
         labels = {"run.pause": _PAUSE_LABELS.get(self.store.waves.status.state, "pause")}
-        if self.store.waves.is_halted:
+        if self.store.waves.is_halted or self.store.problems.halts.has_refused:
             labels |= {"run.retry": "apply again", "run.retry_all": ""}
         elif self.store.waves.plan is not None:
             labels["run.retry_all"] = "apply again"

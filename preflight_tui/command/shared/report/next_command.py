@@ -23,10 +23,13 @@ from preflight_tui.views.command_line import (
     rollout_flags,
     typed,
 )
+from preflight_tui.views.halts import ONE_FIRST
 from preflight_tui.views.problems import NOTICES, Kind
 from preflight_tui.views.script_run import is_script
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
+_HELD = "Fix or revert the held change first, unless the halt had another cause."
+_UNKNOWN_SOAK = "If the halted rollout had a soak, add --soak: its flags are not known here."
 _MIN_NEXT_TIMEOUT_S = 60
 
 
@@ -36,13 +39,23 @@ class Step(NamedTuple):
     caveat: str = ""
 
 
+def _with_halted_rollout(invocation: Invocation, results: Results) -> Invocation:
+    """Give a run without waves the flags of the rollout whose halt it has met."""
+    request = invocation.request
+    if request.bundle or results.waves.plan is not None:
+        return invocation
+    rollout = results.problems.halts.rollout(recorded=request.rollout)
+    return invocation._replace(request=replace(request, rollout=rollout))
+
+
 class _Run:
     """The facts about a finished run that the rules ask for."""
 
     def __init__(self, results: Results, end: RunFinished, invocation: Invocation | None) -> None:
         self.results = results
         self.end = end
-        self.invocation = invocation
+        self.halts = results.problems.halts
+        self.invocation = invocation and _with_halted_rollout(invocation, results)
         self.review = invocation.request.review if invocation else None
         self.review_file = invocation.review_file if invocation else None
         self.is_bundle = invocation is not None and invocation.request.bundle
@@ -76,6 +89,23 @@ class _Run:
         """Whether the offline targets were also offline for the review, which approves nothing."""
         offline = set(self.results.outcomes().get("offline", ()))
         return self.is_only_offline and bool(self.review and offline <= {*self.review.unreachable})
+
+    @property
+    def overlooks_broken_machine(self) -> bool:
+        """Whether ``-t`` misses the machine that a held change broke, without excluding it."""
+        selectors = self.invocation.request.targets if self.invocation else ()
+        if not selectors or len(self.results.run.targets) == 1:
+            return False
+        terms = {term.strip() for selector in selectors for term in selector.split(",")}
+        missing = self.halts.broken_by_held_change.difference(self.results.run.targets)
+        return any(f"!{name}" not in terms for name in missing)
+
+    @property
+    def halt_caveat(self) -> str:
+        caveats = [_HELD] if self.halts.broken_by_held_change else []
+        if self.invocation and self.invocation.request.rollout is ONE_FIRST:
+            caveats.append(_UNKNOWN_SOAK)
+        return " ".join(caveats)
 
     @property
     def has_no_unfinished_task(self) -> bool:
@@ -112,7 +142,8 @@ class _Run:
         if self.invocation is None:
             return None
         words = [command, *arguments(self.invocation, command), *more]
-        return Step(label or self.label, typed(words))
+        caveat = self.halt_caveat if command == "apply" else ""
+        return Step(label or self.label, typed(words), caveat)
 
 
 def _nothing(_: _Run) -> None:
@@ -129,6 +160,15 @@ def _health(run: _Run) -> Step | None:
 
 def _check(run: _Run) -> Step | None:
     return run.again("check", *flag("--save", run.review_file))
+
+
+def _check_all(run: _Run) -> Step | None:
+    """A rollout of a held change has to begin with the machine that it broke."""
+    if run.invocation is None:
+        return None
+    everywhere = run.invocation._replace(request=replace(run.invocation.request, targets=[]))
+    words = ["check", *arguments(everywhere, "check"), *flag("--save", run.review_file)]
+    return Step("Next, with the broken machine", typed(words), _HELD)
 
 
 def _update_and_check(run: _Run) -> Step | None:
@@ -152,11 +192,11 @@ def _new_review(run: _Run, label: str = "") -> Step | None:
 
 
 def _apply_what_was_checked(run: _Run) -> Step | None:
-    known = [*rollout_flags(run.invocation.request)] if run.invocation else []
-    waves = ["--waves", "1,rest"] if run.results.problems.needs_waves and not known else []
     if run.invocation and run.review_file:
-        return Step("Next", typed(["apply", *flag("--reviewed", run.review_file), *known, *waves]))
-    return run.again("apply", *waves, label="Next")
+        waves = rollout_flags(run.invocation.request.rollout)
+        words = ["apply", *flag("--reviewed", run.review_file), *waves]
+        return Step("Next", typed(words), run.halt_caveat)
+    return run.again("apply", label="Next")
 
 
 def _same_apply(run: _Run, label: str = "") -> Step | None:
@@ -192,6 +232,7 @@ _AFTER_HEALTH: Sequence[_Rule] = ((lambda run: run.end.exit_code != 0, _health),
 _AFTER_A_CHECK: Sequence[_Rule] = (
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
+    (lambda run: run.overlooks_broken_machine, _check_all),
     (lambda run: run.is_ready_to_apply, _apply_what_was_checked),
     (lambda run: bool(run.problems) or not run.is_complete, _check),
 )
@@ -201,6 +242,8 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.end.exit_code == 0, _nothing),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
+    (lambda run: run.overlooks_broken_machine, _check_all),
+    (lambda run: run.halts.has_refused, lambda run: _same_apply(run, "Next")),
     (lambda run: run.has_no_unfinished_task, _nothing),
     (lambda run: run.results.problems.needs_apply, lambda run: _same_apply(run, "Next")),
     # A retry would not bring a fix or a revert to the targets that have passed their wave.

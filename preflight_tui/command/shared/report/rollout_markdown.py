@@ -5,6 +5,8 @@ from __future__ import annotations
 from preflight.events import RunFinished
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
+from preflight_tui.views.command_line import rollout_flags
+from preflight_tui.views.halts import OPEN_HALT_HEADING
 from preflight_tui.views.markdown import escape
 from preflight_tui.views.waves import list_names
 
@@ -13,11 +15,16 @@ _MAX_REASON_CHARS = 2000  # the comment has to fit, whatever a health check has 
 
 def rollout_markdown(results: Results, end: RunFinished) -> str:
     """Return the paragraphs that follow the totals, or "" if no rollout is in trouble."""
-    waves = results.waves
+    waves, halts = results.waves, results.problems.halts
     paragraphs = [
         f"**{words}** {escape(list_names(names))}"
         for words, names in waves.earlier_troubles().items()
     ]
+    if halts.stopped_at:
+        paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(sorted(halts.stopped_at)))}")
+        paragraphs.append(escape("; ".join(halts.lines())[:_MAX_REASON_CHARS]))
+        if flags := " ".join(rollout_flags(halts.rollout())):
+            paragraphs.append(f"Apply in waves, with {escape(flags)}")
     if lines := waves.halt_lines():
         paragraphs.append(f"**The rollout halted** {escape(lines[0][:_MAX_REASON_CHARS])}")
     if waves.plan is not None and (step := next_step(results, end, None)):

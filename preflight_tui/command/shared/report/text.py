@@ -12,6 +12,7 @@ from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.clock import format_duration
 from preflight_tui.views.command_line import Invocation, typed
+from preflight_tui.views.halts import OPEN_HALT_HEADING
 from preflight_tui.views.outcomes import UP_TO_DATE
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.problems import NOTICES, Cause, Kind, Problem
@@ -54,7 +55,7 @@ def report_lines(
         trouble += layout.wrap(f"! {plain(error)}", "failed", indent="")
     for words, names in results.waves.earlier_troubles().items():
         trouble += layout.heading([(f"! {words}", "warning")], names, _MAX_NAMES)
-    trouble += _halt(results, layout)
+    trouble += _open_halts(results, layout) + _halt(results, layout)
 
     totals = totals_text(results, end, with_counts=bool(width))
     closing: list[Parts] = []
@@ -138,6 +139,14 @@ def _left_out(problem: Problem, results: Results, layout: Layout) -> list[Parts]
     names = {name: None for each in problem.targets for name in left_out.get(each, {}).values()}
     label = "not checked" if results.is_check else "not run"
     return layout.wrap(f"{label}: {layout.names(list(names), 4)}", "muted") if names else []
+
+
+def _open_halts(results: Results, layout: Layout) -> list[Parts]:
+    halts = results.problems.halts
+    if not (names := sorted(halts.stopped_at)):
+        return []
+    heading = layout.heading([(f"! {OPEN_HALT_HEADING}", "warning")], names, _MAX_NAMES)
+    return heading + [line for text in halts.lines() for line in layout.wrap(text)]
 
 
 def _was_cut_short(results: Results) -> bool:

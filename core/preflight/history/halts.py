@@ -1,0 +1,27 @@
+"""Word what a run has learned about a halt, alike for the report, the status and ``watch``."""
+
+from __future__ import annotations
+
+from preflight.events import HaltNotice
+from preflight.system.listing import first_few
+
+_MAX_TASKS = 3
+_COMMIT_CHARS = 7
+_SENTENCES = {
+    "held": "held: {tasks}, which broke {machine}",
+    "edited": "not held: the change with {tasks} was edited since it broke {machine}",
+    "broken": "a rollout broke {machine} with {tasks}",
+    "unproven": "a rollout ended before it had proved {tasks} on {machine}",
+}
+
+
+def describe_halt(halt: HaltNotice) -> str:
+    """Name the tasks, the machine that they broke, and who applied them. It is not sanitized."""
+    tasks = first_few([*dict.fromkeys(halt.tasks.values())], _MAX_TASKS) or "its change"
+    text = _SENTENCES[halt.kind].format(tasks=tasks, machine=halt.broke)
+    applied = halt.applied
+    origin = [f"applied by {applied.user}"] if applied.user else []
+    if applied.commit:
+        edits = "+edits" if applied.has_edits else ""
+        origin.append(f"commit {applied.commit[:_COMMIT_CHARS]}{edits}")
+    return f"{text} ({', '.join(origin)})" if origin else text

@@ -1,0 +1,86 @@
+"""The earlier halts that a check or a plain apply has met, and the rollout to offer after them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from preflight.events import Diagnostic, Event, HaltNotice, RunStarted, TargetFinished
+from preflight.history.halts import describe_halt
+from preflight.project.rollout import RolloutOptions
+from preflight.warnings import Warn
+from preflight_tui.views.sanitize import one_line
+
+OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"
+ONE_FIRST = RolloutOptions(waves="1,rest")
+"""Stands in for the waves of a halt whose note does not have them."""
+_RELEVANCE = ("held", "edited", "broken", "unproven")
+
+
+def noted_rollout(halts: Sequence[HaltNotice]) -> RolloutOptions | None:
+    """Return the flags of the rollout that halted, if known. That of a held change comes first."""
+    for halt in _by_relevance(reversed(halts)):
+        if halt.flags is not None:
+            value = dict(zip(halt.flags[::2], halt.flags[1::2], strict=False)).get
+            return RolloutOptions(
+                waves=value("--waves"), soak=value("--soak"), max_failed=value("--max-failed")
+            )
+    return None
+
+
+def halt_lines(halts: Iterable[HaltNotice]) -> list[str]:
+    """Describe each halt once, with the tasks that it concerns on any machine."""
+    merged: dict[tuple[str, str], HaltNotice] = {}
+    for halt in _by_relevance(halts):
+        key = halt.broke, halt.applied.run_id
+        first = merged.setdefault(key, halt)
+        if first.kind == halt.kind:
+            merged[key] = replace(first, tasks=first.tasks | halt.tasks)
+    return [*dict.fromkeys(one_line(describe_halt(halt)) for halt in merged.values())]
+
+
+def _by_relevance(halts: Iterable[HaltNotice]) -> list[HaltNotice]:
+    return sorted(halts, key=lambda halt: _RELEVANCE.index(halt.kind))
+
+
+class OpenHalts:
+    """An event sink. A rollout meets none: it reports its own halt."""
+
+    def __init__(self) -> None:
+        self._by_target: dict[str, list[HaltNotice]] = {}
+        self._has_waves = self._is_apply = False
+        self._has_warned = False
+        self.has_refused = False
+        """Whether a plain apply was refused a held change, as its retry would be."""
+        self.stopped_at: set[str] = set()
+
+    def __call__(self, event: Event) -> None:
+        if isinstance(event, RunStarted):
+            self._has_waves = bool(event.rollout or event.rollout_of_apply)
+            self._is_apply = event.mode == "apply"
+        elif isinstance(event, TargetFinished) and event.halts:
+            self._by_target[event.target] = event.halts
+            self.stopped_at.update(halt.broke for halt in event.halts)
+        elif isinstance(event, Diagnostic) and event.code == Warn.ROLLOUT_STOPPED:
+            self._has_warned = not self._has_waves
+            self.has_refused |= self._is_apply and self._has_warned and event.level == "error"
+
+    @property
+    def notices(self) -> list[HaltNotice]:
+        return [halt for target in sorted(self._by_target) for halt in self._by_target[target]]
+
+    @property
+    def broken_by_held_change(self) -> set[str]:
+        return {halt.broke for halt in self.notices if halt.kind == "held"}
+
+    def lines(self) -> list[str]:
+        return halt_lines(self.notices)
+
+    def rollout(self, recorded: RolloutOptions | None = None) -> RolloutOptions:
+        """Return the flags for the next apply. Those ``recorded`` here count if none are noted."""
+        if (noted := noted_rollout(self.notices)) is not None:
+            return noted
+        if recorded and recorded != RolloutOptions() and (self.stopped_at or self._has_warned):
+            return recorded
+        return ONE_FIRST if self._has_warned else RolloutOptions()

@@ -1,0 +1,104 @@
+"""What a colleague sees of a halt, and is offered: in the report, the status and ``watch``."""
+
+import json
+import shlex
+
+import pytest
+
+from tests.support.halted_site import FLAGS, HELD, halted_site
+
+
+@pytest.fixture
+def site(tmp_path):
+    return halted_site(tmp_path / "site")
+
+
+def offer(output):
+    (line,) = (line for line in output.splitlines() if line.startswith("Next"))
+    return shlex.split(line.partition(": preflight ")[2])
+
+
+def status(site):
+    return {row["name"]: row for row in json.loads(site.run("status", "--output", "json"))}
+
+
+def test_a_check_and_then_the_status_say_what_is_held(site):
+    output = site.run("check", "site.yml", code=1)
+    assert output.count(HELD) == 1
+    assert "Fix or revert the held change first" in output
+    assert offer(output) == ["apply", "site.yml", *FLAGS]
+    table = site.run("status", "--exit-code", code=4)
+    assert table.count(HELD) == 2
+    assert "a rollout broke a with Player" in table
+    row = status(site)["b"]
+    assert (row["state"], row["configuration"], row["pending"]) == ("pending", "pending", 1)
+    assert [(each["kind"], each["broke"]) for each in row["halts"]] == [("held", "a")]
+
+
+def test_markdown_has_the_halt_and_its_flags(site):
+    text = site.run("check", "site.yml", "--output", "markdown", code=1).replace("\\", "")
+    assert HELD in text
+    assert "rollout_stopped" in text
+    assert " ".join(FLAGS) in text
+
+
+def test_a_refused_apply_offers_a_rollout_that_goes_on_after_a_false_alarm(site):
+    site.write("false-alarm", "")
+    output = site.apply(code=1)
+    assert "! Left alone: b, c" in output
+    assert HELD in output
+    assert status(site)["b"]["state"] != "failed"
+    assert offer(output) == ["apply", "site.yml", *FLAGS]
+    site.run(*offer(output))
+    assert [row["halts"] for row in status(site).values()] == [[], [], []]
+
+
+def test_an_edit_is_not_shown_as_held_but_keeps_the_flags(site):
+    site.run("check", "site.yml", code=1)
+    site.edit("site.yml", "volume=bad", "volume=5")
+    assert "held" not in site.run("status")
+    output = site.run("check", "site.yml", "--save", "r.json")
+    assert offer(output) == ["apply", "--reviewed", "r.json", *FLAGS]
+    assert "held" not in site.run("status")
+
+
+def test_a_plain_apply_of_an_edit_warns_at_once_and_in_the_report(site):
+    site.edit("site.yml", "volume=bad", "volume=5")
+    log, _, report = site.apply().partition("\n\n")
+    assert log.index("rollout_stopped") < log.index("changed")
+    assert "rollout_stopped" in report
+
+
+def test_a_check_of_other_tags_leaves_the_halt_in_the_status(site):
+    site.run("check", "site.yml", code=1)
+    site.run("check", "site.yml", "--tags", "page")
+    assert site.run("status").count(HELD) == 2
+
+
+def test_no_rollout_is_offered_that_overlooks_the_broken_machine(site):
+    assert offer(site.run("check", "site.yml", "-t", "b,c", code=1)) == ["check", "site.yml"]
+    assert offer(site.apply("-t", "b,c", code=1)) == ["check", "site.yml"]
+    assert offer(site.apply("-t", "!a", code=1)) == ["apply", "site.yml", "-t", "!a", *FLAGS]
+
+
+def test_watch_names_the_held_change_before_other_drift(site):
+    site.write("b.page", "defaced")
+    _, b, _ = json.loads(site.run("watch", "--output", "json", code=1))["targets"]
+    assert (b["status"], b["state"]) == ("drift", "pending")
+    assert HELD in b["problems"][0]["detail"]
+    assert site.run("status").count(HELD) == 2
+
+
+def test_after_a_colleagues_repair_neither_verdict_nor_halt_nor_flags_remain(site):
+    site.apply(*FLAGS, code=1)
+    site.run("check", "site.yml", code=1)
+    assert status(site)["a"]["condition"] == "unhealthy"
+    site.edit("site.yml", "volume=bad", "volume=5")
+    records = (site.folder / ".preflight").rename(site.folder / ".own")
+    site.apply(*FLAGS)
+    (site.folder / ".preflight").rename(site.folder / ".colleague")
+    records.rename(site.folder / ".preflight")
+    site.edit("site.yml", "volume=5", "volume=6")
+    assert offer(site.run("check", "site.yml")) == ["apply", "site.yml"]
+    row = status(site)["a"]
+    assert (row["condition"], row["halts"]) == ("unknown", [])
