@@ -193,6 +193,22 @@ class NoteKeeper:
     async def note_halts(self, halts: Collection[Halt]) -> None:
         await self._update(partial(with_halts, halts))
 
+    async def release(self, halts: Collection[Halt], tasks: Collection[str]) -> None:
+        """Take ``tasks`` out of these entries, although they have made no change."""
+        keys = {halt.key for halt in halts}
+
+        def released(note: Note) -> Note:
+            entries = (
+                replace(halt, suspects=halt.suspects.difference(tasks))
+                if halt.key in keys
+                else halt
+                for halt in note.halts
+            )
+            return replace(note, halts=tuple(entries))
+
+        self._found = released(self._found)  # so that a pass does not count as their proof
+        await self._update(released)
+
     async def note_health(
         self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
     ) -> HealthChecked:

@@ -69,6 +69,17 @@ def test_fix_goes_to_the_broken_target_first(site, part):
     assert [site.read(name) for name in "abc"] == ["good"] * 3
 
 
+def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site):
+    restore(site, "notes")
+    site.write("preflight.yml", site.read("preflight.yml") + "warnings: {rollout_stopped: error}\n")
+    site.edit("site.yml", "rollout:", "# rollout:")
+    site.apply("-t", "b,c", code=1)
+    assert site.read("c") is None
+    site.edit("site.yml", "content: bad", "content: good")
+    site.apply("-t", "b,c")
+    assert site.read("c") == "good"
+
+
 def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site):
     restore(site, "notes")
     with socket.socket() as closed:

@@ -87,6 +87,18 @@ class HaltGuard:
             raise error
         return False
 
+    async def release_needless(self, statuses: Mapping[str, str]) -> None:
+        """After a rollout's tasks, drop the suspects of its own change that had nothing to do.
+
+        If no check can foresee that, they would otherwise refuse every later plain apply.
+        """
+        await self.load()
+        done = {task for task, status in statuses.items() if status in ("ok", "skipped")}
+        if self._context.review is not None:  # it skips what was not approved
+            done = {task for task in done if statuses[task] == "ok"}
+        same = [halt for halt, is_edited in self._is_edited.items() if not is_edited]
+        await self._context.note.release(same, done - self._plan.skipped_by_tag)
+
     def notices(self, changes: Collection[str]) -> list[HaltNotice]:
         notices = [
             HaltNotice(

@@ -144,7 +144,11 @@ class TargetRun:
             return None
         asking = replace(context, on_checked=turn.ask)
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
-        return await self._run_tasks(tasks, context)
+        ending = await self._run_tasks(tasks, context)
+        if tasks.outcomes.status == "ok":
+            release = partial(HaltGuard(plan, context).release_needless, tasks.outcomes.statuses)
+            await self._unless_cancelled(release)
+        return ending
 
     async def _run_without_waves(
         self,

@@ -1,0 +1,71 @@
+"""The decisions about a halt, as tables."""
+
+import pytest
+from msgspec.structs import replace
+
+from preflight.notes.answers import EarlierRollouts
+from preflight.notes.keeper import with_halts
+from preflight.notes.storage import Halt, Note, Run
+from preflight.run.rollout.halt_rules import decide, goes_first
+
+RUN, OTHER_RUN = Run("bad", "2026-03-01"), Run("other", "2099-01-01")
+HALT = Halt(
+    run=RUN,
+    target="a",
+    tasks=frozenset({"setting", "volume", "proved"}),
+    digest="digest",
+    suspects=frozenset({"setting", "volume"}),
+)
+GONE_ON = replace(HALT, has_gone_on=True)
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_edited", "has_waves", "has_fleet", "expected"),
+    [
+        ("setting", False, False, True, ("held", "object")),
+        ("page volume", False, False, True, ("held", "object")),
+        ("setting", False, False, False, ("held", "advise")),
+        ("setting", False, True, True, ("held", "none")),
+        ("setting", False, True, False, ("held", "none")),
+        ("setting", True, False, True, ("edited", "advise")),
+        ("setting", True, False, False, ("edited", "none")),
+        ("setting", True, True, True, ("edited", "none")),
+        ("setting", True, True, False, ("edited", "none")),
+        ("page", False, False, True, None),
+        ("proved", False, False, True, None),
+        ("", True, False, True, None),
+    ],
+)
+def test_decision(changes, is_edited, has_waves, has_fleet, expected):
+    facts = {"is_edited": is_edited, "has_waves": has_waves, "has_fleet": has_fleet}
+    assert decide(HALT, changes.split(), **facts) == expected
+
+
+@pytest.mark.parametrize(
+    ("is_broken", "entries", "overtaken", "expected"),
+    [
+        (False, [HALT], [], False),
+        (True, [HALT], [], True),
+        (True, [HALT], [RUN], True),
+        (True, [HALT, GONE_ON], [], False),
+        (True, [replace(GONE_ON, run=OTHER_RUN)], [], True),
+        (True, [replace(GONE_ON, target="z")], [], True),
+        (True, [], [OTHER_RUN], True),
+        (True, [], [RUN], False),
+    ],
+)
+def test_who_goes_first(is_broken, entries, overtaken, expected):
+    notes = {
+        "a": EarlierRollouts(broken_at=RUN.started_at * is_broken, suspect_runs=frozenset({RUN})),
+        "b": EarlierRollouts(
+            passed_at=OTHER_RUN.started_at, halts=(*entries,), overtaken_runs=frozenset(overtaken)
+        ),
+    }
+    assert goes_first("a", notes) is expected
+
+
+def test_a_note_keeps_the_latest_twenty_entries_by_arrival_and_drops_spent_ones_first():
+    halts = [replace(HALT, run=Run(f"run {n}", str(2099 - n))) for n in range(22)]
+    halts[5] = replace(halts[5], suspects=frozenset())
+    note = with_halts(halts[19:], Note(halts=(*halts[:20],)))
+    assert note.halts == (*halts[1:5], *halts[6:])
