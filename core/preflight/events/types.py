@@ -673,7 +673,7 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     """The last event of a run, with the command's exit code.
 
     ``status``: ok, failed, refused, cancelled or crashed. ``is_halted`` is about a rollout.
-    ``left_alone`` is how many of the failed targets ran no task, because they have a newer commit.
+    ``left_alone`` is how many of the failed targets ran no task: for a newer commit, or a halt.
     ``unhealthy`` is how many of them failed only their health checks, and ``no_login`` how many of
     the unreachable ones answered, but could not be logged in to.
     ``has_edits`` says that a target has stored this run as one with uncommitted edits. Unlike in

@@ -10,7 +10,6 @@ import time
 from typing import TextIO
 
 from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
-from preflight.warnings import Warn
 from preflight_tui.command.shared.activity import QUEUED, Activity, Work
 from preflight_tui.command.shared.live_lines import LiveLines, terminal_size
 from preflight_tui.command.shared.report.layout import INDENT, Layout
@@ -109,11 +108,7 @@ class TerminalView:
     def _warn(self, event: Event) -> None:
         if (warning := self._warnings.add(event, self._task_name)) is None:
             return
-        if warning.name == Warn.ROLLOUT_STOPPED and event.target and not self._results.is_check:
-            # Shown now, while there is time to cancel, and with all its targets in the report.
-            self._print(warning_lines(warning, self._layout(terminal_size()[0])))
-            self._held_warnings.append(warning)
-        elif warning.repeats or (event.target and len(self._results.run.targets) > 1):
+        if warning.repeats or (event.target and len(self._results.run.targets) > 1):
             self._held_warnings.append(warning)
         else:
             self._print(warning_lines(warning, self._layout(terminal_size()[0])))
