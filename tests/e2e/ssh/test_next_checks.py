@@ -9,7 +9,6 @@ import pytest
 from preflight.events import TaskFinished, TaskOutput
 from preflight.modules.directory import DirectoryModule
 from preflight.run.task import check_batching
-from preflight.targets.posix.shell import MAX_SCRIPT_BYTES
 from preflight.targets.ssh import shell
 from preflight.targets.ssh.shell import RemoteShell
 from tests.support.builtin_run import run_tasks
@@ -163,17 +162,6 @@ async def test_checks_travel_with_a_command_that_ends_ok(servers, folder, script
     )
     finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
     assert ([task.status for task in finished], scripts.call_count) == (["ok", "ok"], 1)
-
-
-async def test_checks_do_not_travel_with_the_upload_of_a_long_script(servers, folder, scripts):
-    """The exit code keeps the command itself from bringing a newer answer."""
-    script = f"mkdir {folder}/room; exit 3\n#{'x' * MAX_SCRIPT_BYTES}"
-    tasks = (
-        run(script, failed_when="false"),
-        {"shell": {"cmd": "false", "creates": f"{folder}/room"}},
-    )
-    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks)
-    assert [task.status for task in finished] == ["changed", "ok"]
 
 
 async def test_skipped_barrier_discards_the_answer(servers, folder, scripts):

@@ -7,10 +7,12 @@ import subprocess
 from pathlib import Path
 from typing import cast
 
+import pytest
 from msgspec import structs
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import SHARES_SHELL, ExecResult
+from preflight.modules import BUILTINS
 from preflight.run.task.check_batching import exec_batch, join_scripts
 
 SUFFIX = 'x=`echo "it\'s"`\n' * 10 + 'echo "$p $x"\nexit $code\n'
@@ -98,3 +100,10 @@ async def test_incomplete_batch_returns_no_results() -> None:
 def test_common_script_suffix_is_sent_once() -> None:
     many = join_scripts(tuple(f"p={number}\n{SUFFIX}" for number in range(20)))
     assert many.count("exit $code") == 1
+
+
+@pytest.mark.parametrize("guard", ["check_script", "check_file"])
+def test_check_script_waits_for_its_turn_even_beside_creates(guard: str) -> None:
+    is_batchable = BUILTINS["powershell"].requires.batchable
+    assert is_batchable({"creates": "done"})
+    assert not is_batchable({"creates": "done", guard: "sync.ps1"})
