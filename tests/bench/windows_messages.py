@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 from tests.e2e.windows.test_kiosk import prepare_new_pc, save, show_desktop, tutorial
-from tests.support.command import preflight
+from tests.support import command
 from tests.support.windows.targets import write_project
 from tests.support.wsman.server import wsman
 
@@ -78,7 +78,7 @@ def measure(name, *, trace):
                 sign_in(server.machine)
             messages = []
             server.shells.on_input = messages.append
-            result = preflight(folder, "apply", "site.yml")
+            result = command.preflight(folder, "apply", "site.yml")
             assert result.code == 0, result.out + result.err
             kilobytes = sum(map(len, messages)) / 1000
             print(f"{name}, {phase}: {len(messages)} messages (goal: {goal}), {kilobytes:.0f} kB")
@@ -91,5 +91,6 @@ if __name__ == "__main__":
     parser.add_argument("jobs", nargs="*", default=list(JOBS))
     parser.add_argument("--trace", action="store_true")
     args = parser.parse_args()
+    command.TIMEOUT_S = 600  # the counts hold on a busy machine too
     for job in args.jobs:
         measure(job, trace=args.trace)
