@@ -156,10 +156,9 @@ class HaltedChanges:
         handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
         halts: list[Halt] = []
         for name, applied in outcome.applied.items():
-            blamed = outcome.tasks_to_blame(name)
-            if not (blamed and self._bases and (plan := self._plan(name))):
+            if not (outcome.has_broken(name) and self._bases and (plan := self._plan(name))):
                 continue
-            tasks, suspects = frozenset(applied), frozenset(blamed - handlers)
+            tasks, suspects = frozenset(applied), frozenset(outcome.tasks_to_blame(name, handlers))
             if name in self._notes and name not in outcome.healthy_before:
                 # What broke it earlier is still on it, and may well be the cause again.
                 tasks |= self._notes[name].breaking_tasks
@@ -174,9 +173,16 @@ class HaltedChanges:
         return halts
 
     async def _is_edited(self, name: str, halt: Halt) -> bool:
-        if self._plan(halt.target):
-            return halt.digest != await self._digest(halt.target, halt.tasks)
-        return (halt.own_digest or halt.digest) != await self._digest(name, halt.tasks)
+        """A machine that was to get the broken one's very values goes by its own variables.
+
+        To repair only the broken machine, with a variable of its own, then releases no other.
+        """
+        if halt.own_digest and halt.own_digest != await self._digest(name, halt.tasks):
+            return True
+        if halt.own_digest and (halt.own_digest == halt.digest or not self._plan(halt.target)):
+            return False
+        machine = halt.target if self._plan(halt.target) else name
+        return halt.digest != await self._digest(machine, halt.tasks)
 
     async def _digest(self, name: str, tasks: frozenset[str]) -> str:
         """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""

@@ -75,10 +75,10 @@ class Halt(msgspec.Struct, frozen=True, kw_only=True):
     target: str
     tasks: frozenset[str]  # that changed it
     digest: str  # of all those tasks together, so that no single value can be guessed from it
-    suspects: frozenset[str]  # those that no healthy target got, and that have not run here since
+    suspects: frozenset[str]  # those that may be to blame, and have not run here since
     # Releases before 0.9 neither write nor keep the following.
     origin: Origin | None = None
-    own_digest: str = ""  # with this target's variables, in case ``target`` leaves the inventory
+    own_digest: str = ""  # with the variables of the note's own target
     has_gone_on: bool = False  # an apply has since passed here, without waiting for ``target``
 
     @property

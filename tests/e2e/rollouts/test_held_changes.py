@@ -122,6 +122,32 @@ def test_the_hold_outlasts_the_broken_machines_place_in_the_inventory(site):
     site.apply("-e", "setting=fixed")
 
 
+def test_a_value_for_one_machine_releases_no_other_that_shares_the_bad_one(site):
+    content = "{{ own | default('bad2') }}"
+    site.playbook({"file": {"dest": "{{ target.name }}", "content": content}}, health=HEALTH)
+    site.apply(*WAVES, code=1)
+    for name in "ab":
+        site.edit("preflight.yml", f'"at": "{name}"', f'"at": "{name}", "own": "fixed"')
+    site.apply(code=1)
+    assert (site.having("fixed"), site.having("good")) == ("ab", "c")
+
+
+def test_a_fix_of_the_broken_machines_own_value_releases_the_others(site):
+    site.edit("preflight.yml", '"at": "a"', '"at": "elsewhere"')
+    site.write("mended", "")
+    site.apply()
+    assert site.having("bad") == "abc"
+
+
+@pytest.mark.parametrize("dest", ["{{ at }}", "{{ target.name }}"])
+def test_a_change_is_held_although_the_first_wave_has_passed(site, dest):
+    setting = {"file": {"dest": dest, "content": "new"}}
+    site.playbook(setting, health=[sh("test {{ at }} = a || ! grep -q new {{ at }}")])
+    site.apply("--waves", "1", code=1)
+    site.apply(code=1)
+    assert site.having("new") == "ab"
+
+
 def test_the_record_stands_in_for_a_machine_without_a_note(site):
     (site.folder / "record").rename(site.folder / ".preflight")
     site.inventory("abcd")

@@ -73,12 +73,20 @@ class RolloutOutcome(msgspec.Struct):
     def has_broken(self, target: str) -> bool:
         return target in self.unhealthy or self._went_silent(target)
 
-    def tasks_to_blame(self, target: str) -> set[str]:
-        """Return the tasks that changed a target which then broke, and no target that passed."""
+    def tasks_to_blame(self, target: str, handlers: Collection[str] = ()) -> set[str]:
+        """Return the tasks that changed a target which then broke, except the ``handlers``.
+
+        Those that have passed elsewhere with the same values do not count, unless all have.
+        """
         if not self.has_broken(target):
             return set()
-        passed = (self.applied.get(name, ()) for name in self.changed - self.unproven)
-        return set(self.applied.get(target, ())).difference(*passed)
+        proved = {
+            (task, basis.variables, basis.sources)
+            for name in self.changed - self.unproven
+            for task, basis in self.applied.get(name, {}).items()
+        }
+        own = {t: basis for t, basis in self.applied.get(target, {}).items() if t not in handlers}
+        return {t for t, b in own.items() if (t, b.variables, b.sources) not in proved} or set(own)
 
     def _went_silent(self, target: str) -> bool:
         """Return whether a target failed because nothing more could be learned about it.

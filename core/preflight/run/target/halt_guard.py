@@ -15,6 +15,7 @@ from preflight.interfaces.module import ItemResult
 from preflight.notes.keeper import NoteSettings
 from preflight.notes.storage import Halt, Origin, Run
 from preflight.plan.planner import TargetPlan
+from preflight.project.actions import BUILTIN_PREFIX
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.halt_rules import Decision, decide
@@ -137,7 +138,7 @@ class HaltGuard:
         self, halt: Halt, decision: Decision, changes: Collection[str]
     ) -> WarningError | None:
         names = self._names(halt.suspects.intersection(changes)).values()
-        tasks = first_few([f"'{name}'" for name in names], _MAX_NAMES)
+        tasks = first_few([f"'{name}'" for name in dict.fromkeys(names)], _MAX_NAMES)
         text = (
             f"the change {tasks} is held, because its rollout stopped at {halt.target}: "
             "fix or revert it, or roll it out in waves"
@@ -174,8 +175,13 @@ class HaltGuard:
         )
 
     def _names(self, keys: Collection[str]) -> dict[str, str]:
-        plan = self._plan
-        return {task.key: display_name(task, plan) for task in plan.tasks if task.key in keys}
+        """Name a step of a built-in action after that action, which is what the user wrote."""
+        names: dict[str, str] = {}
+        for task in self._plan.tasks:
+            if task.key in keys:
+                builtins = [each for each in task.actions if each.ref.startswith(BUILTIN_PREFIX)]
+                names[task.key] = display_name(builtins[-1] if builtins else task, self._plan)
+        return names
 
     def _applied(self, run: Run, origin: Origin | None) -> LastChange:
         origin = origin or Origin()
