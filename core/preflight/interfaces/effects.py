@@ -151,8 +151,7 @@ class Effects(NamedTuple):
     @property
     def outdates_shells(self) -> bool:
         """Whether a POSIX shell that starts after the change may get other groups or variables."""
-        named = (change for change in self.changes if change.resource != EVERYTHING)
-        return self.alters_accounts or any(reaches(change, ENVIRONMENT_FILE) for change in named)
+        return self.alters_accounts or any(reaches(each, ENVIRONMENT_FILE) for each in self.changes)
 
     def with_resources(self, resources: Iterable[Resource]) -> Effects:
         """Add the ``resources`` that a check has named. They change like the declared ones."""

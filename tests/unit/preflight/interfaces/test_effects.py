@@ -8,6 +8,8 @@ from random import Random
 import pytest
 
 from preflight.interfaces.effects import EffectIndex, Effects, on_path, overlaps, undoes
+from preflight.interfaces.resources import path_resource
+from preflight.modules.paths.inspection import PathState
 from preflight.run.inputs.path_marks import marks_left, marks_watched
 
 
@@ -113,3 +115,13 @@ def test_marks_tell_the_status_exactly_what_the_rule_says():
     for change, earlier in product(starmap(on_path, changes), starmap(on_path, tasks)):
         is_seen = set(marks_left(Effects(change))) & set(marks_watched(Effects(earlier)))
         assert bool(is_seen) is undoes(*change, *earlier), (change, earlier)
+
+
+@pytest.mark.parametrize(("path", "expected"), [("/etc/environment", True), ("/etc/motd", False)])
+def test_a_new_environment_file_outdates_shells_and_every_check(path, expected):
+    created, later = (
+        PathState(real_path=each, resources=(path_resource(each),)).footprint_of_creation
+        for each in (path, "/srv/films")
+    )
+    assert overlaps(created, later) is expected
+    assert Effects(on_path("writes", path)).outdates_shells is expected
