@@ -1,5 +1,5 @@
 # User profiles and their hives. A hive file is JSON: {path below its root: values}. State "mounts":
-# {key: file}, and "hive_loads": {file: count}.
+# {key: file}, and "hive_loads": the files ever loaded, marked if batch.ps1 was the caller.
 # Sources: win_user_profile.ps1 and win_regedit.ps1 of ansible.windows.
 # Assumed: a profile is a copy of the default one, and a loaded file cannot be loaded again.
 
@@ -22,7 +22,7 @@ function reg.exe([string]$Verb, [string]$Mount, [string]$File) {
             $state[$Mount] = @{}
             foreach ($below in $keys.Keys) { $state["$Mount\$below"] = $keys[$below] }
         }
-        Edit-StandInState hive_loads { $state[$File] += 1 }
+        Edit-StandInState hive_loads { $state[$batchCall ? "$File in a batch" : $File] = $true }
         Edit-StandInState mounts { $state[$Mount] = $File }
     }
     else {
