@@ -3,6 +3,7 @@
 One OpenSSH server plays all targets. The last one has a proxy of its own, which counts the logins,
 round trips and bytes of one waiting machine. A rollout that has nothing to change makes the same
 first check as one that halts, so the difference between the two is the cost of the halt.
+It needs root, for the server's accounts. The notes go into the home of one of them.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "core")]
 from tests.support.bench_run import LIMIT_S, DelayedLink  # noqa: E402  # the path comes first
 from tests.support.preloaded import HEADLESS  # noqa: E402
 from tests.support.ssh_fixtures import open_folder  # noqa: E402
-from tests.support.sshd import Sshd, sshd  # noqa: E402
+from tests.support.sshd import Sshd, accounts_skip_reason, sshd  # noqa: E402
 from tests.support.tcp_proxy import Proxy  # noqa: E402
 
 _ROLLOUT = "apply site.yml --waves 1,rest --soak 0"
@@ -38,7 +39,7 @@ _RUNS = (
 
 
 def write_inventory(folder: Path, server: Sshd, names: list[str], last_port: int) -> None:
-    login = {"address": "127.0.0.1", "port": server.port, "username": server.me}
+    login = {"address": "127.0.0.1", "port": server.port, "username": "plain"}
     login |= {"private_key": str(server.key_file), "ssh_config": False}
     hosts = [{"name": name, **login} for name in names]
     hosts[-1]["port"] = last_port
@@ -86,9 +87,11 @@ def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument("--waiting", type=int, default=200)
     names = [f"pc-{number}" for number in range(parser.parse_args().waiting + 1)]
+    if accounts_skip_reason():
+        sys.exit(accounts_skip_reason())
     print(f"{os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}, {len(names) - 1} waiting")
     with (
-        sshd("MaxStartups 500:30:1000") as server,
+        sshd("MaxStartups 500:30:1000", "SetEnv XDG_STATE_HOME=") as server,
         closing(DelayedLink(server.port, 20)) as link,
         open_folder() as machines,
     ):

@@ -28,7 +28,8 @@ def cost(servers, folder, tmp_path, monkeypatch):
     monkeypatch.setattr(RemoteShell, "run", scripts)
     monkeypatch.setattr(SshTarget, "__aenter__", logins)
 
-    host = host_of(servers.get())
+    server = servers.isolated("SetEnv XDG_STATE_HOME=")  # the notes go into the account's home
+    host = host_of(server, "plain")
     fields = "address", "port", "username", "private_key", "known_hosts_file", "ssh_config"
     config = {
         "project": folder.name,  # the server keeps the notes of other tests too
@@ -62,7 +63,7 @@ def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     assert cost("apply", "good 1") == (2, 10)
     assert cost(ROLLOUT, "good 2") == (6, 22)
     assert cost("check", "good 3") == (2, 2)
-    assert cost("apply", "good 3") == (2, 8)
+    assert cost("apply", "good 3") == (2, 12)
     assert cost("apply", "good 3") == (2, 4)
 
 
@@ -70,5 +71,6 @@ def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
     """The waiting target keeps its entry, since the revert changes nothing there."""
     before = [cost(command, "good") for command in ("check", "apply")]
     cost(ROLLOUT, "bad", code=1)
+    assert cost("check", "bad", code=1) == before[0]
     cost(ROLLOUT, "good")
     assert [cost(command, "good") for command in ("check", "apply")] == before
