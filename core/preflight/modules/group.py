@@ -123,7 +123,8 @@ def _trial(machine: Machine) -> Trial:
 
 def _effects(args: Args) -> Effects:
     claims = claims_on(args, "group", "name", "gid")
-    return Effects(configured_by("/etc/group"), reach="installation", claims=claims)
+    touches = configured_by("/etc/group")
+    return Effects(touches, reach="installation", claims=claims, alters_accounts=True)
 
 
 BUILTIN = Builtin(

@@ -334,7 +334,10 @@ class UserModule(StateModule[UserParams, Account]):
         title, verb = self.title(params), _verb(params, account)
         if result.exit_code == _IN_USE:
             problem = f"{title} could not be {verb} while it is signed in or runs a service"
-            fix = "sign it out and stop its services first; see 'preflight help account in use'"
+            fix = (
+                "sign it out and stop its services first, and let no earlier task become it; "
+                "see 'preflight help account in use'"
+            )
             raise ModuleError(f"{problem} ({error_summary(result)}): {fix}")
         expect(result, f"{title} could not be {verb}")
         return Applied(state=_parse(result.text, params), message=f"{verb} {title}")

@@ -70,6 +70,18 @@ def test_an_account_can_use_its_new_group(apply, folder, account):
     assert (folder / "films/day").is_dir()
 
 
+def test_an_account_gets_the_new_id_of_its_group(apply, folder):
+    become = {"user": "plain"}
+    apply(
+        {"user": {"name": "plain", "groups": ["video"]}},
+        {"directory": {"path": str(folder)}, "become": become},
+        {"group": {"name": "video", "gid": 47200}},
+        {"directory": {"path": f"{folder}/films", "group": "video", "mode": "0770"}},
+        {"directory": {"path": f"{folder}/films/day"}, "become": become},
+    )
+    assert (folder / "films/day").is_dir()
+
+
 def test_a_local_account_can_use_its_new_group(folder):
     sandbox = BecomeSandbox(folder, "free")
     sandbox.write(playbook(join_and_use_a_group("plain", folder)))
