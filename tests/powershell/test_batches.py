@@ -75,6 +75,41 @@ def random_task(rng, root, *, windows):
     return task | loop | {"ignore_errors": True}
 
 
+def player_tasks(rng, root, first, *, windows):
+    """Return a change, a wait for a player that writes a file, and a task that needs that file.
+
+    ``first`` is the number of the change. The wait starts the player, so no timing is involved.
+    """
+    database = f"{root}/database-{first}"
+    if windows:  # either way with a fixed time, which the fingerprint of a deletion binds
+        write = (
+            f"Set-Content {database} visitors; (Get-Item {database}).LastWriteTime = '2020-01-01'"
+        )
+        wait = {"powershell": {"script": write}}
+    else:
+        write = f"echo visitors >{database}; touch -t 202001010000 {database}"
+        wait = {"shell": {"script": f"({write}) & wait"}}
+    wait |= rng.choice([{"read_only": True}] * 3 + [{"changed_when": "false"}])
+    wait |= rng.choice([{"on_change": [str(first)]}] * 3 + [{}])
+    wait |= rng.choice([{"for_each": [1]}, {}])
+    users = [
+        {"file": {"dest": database, "ensure": "absent"}},
+        {"file": {"dest": database, "content": "visitors\n"}},
+        {"shell": {"cmd": "false", "creates": database}, "ignore_errors": True},
+    ]
+    return [{"directory": {"path": f"{root}/player-{first}"}}, wait, rng.choice(users)]
+
+
+def random_playbook(rng, root, *, windows, players):
+    tasks = [random_task(rng, root, windows=windows) for _ in range(14)]
+    rng.choice(tasks[10:])["cancelled"] = True
+    for number in rng.sample(range(1, 10), 2):
+        tasks[number]["on_change"] = [str(rng.randrange(number))]
+    for first in [rng.randrange(5), rng.randrange(7, 12)][:players]:
+        tasks[first:first] = player_tasks(rng, root, first, windows=windows)
+    return tasks
+
+
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("system", ["posix", "ssh", "windows"])
 async def test_batching_changes_no_result(
@@ -83,8 +118,8 @@ async def test_batching_changes_no_result(
     """Over SSH and on Windows, checks also travel with the change before them."""
     rng, windows = random.Random(seed), system == "windows"
     root = machine.path(r"C:\Show") if windows else folder / "root"
-    tasks = [random_task(rng, "C:/Show" if windows else root, windows=windows) for _ in range(14)]
-    rng.choice(tasks[10:])["cancelled"] = True
+    players = seed % 2 if windows else 2  # PowerShell is slow to start
+    tasks = random_playbook(rng, "C:/Show" if windows else root, windows=windows, players=players)
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
     targets = {
