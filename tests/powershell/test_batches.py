@@ -13,7 +13,7 @@ from preflight.events import ItemFinished, TaskFinished
 from preflight.interfaces.target import Script
 from preflight.modules.windows.support import scripted
 from preflight.run.target import prefetch
-from preflight.run.task import check_batching, task_run
+from preflight.run.task import check_batching, locks, task_run
 from preflight.targets.ssh.shell import RemoteShell
 from tests.support.builtin_run import run_tasks
 from tests.support.folders import read_tree
@@ -47,6 +47,8 @@ class Borrowed(RecordingTarget):
 def patient_batches(monkeypatch):
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
     monkeypatch.setattr(check_batching, "_PREPARE_S", None)
+    # All simulated PCs have one name. A wait for the lock of another test would add an inspection.
+    monkeypatch.setattr(locks, "_lock_file", lambda: None)
 
 
 def random_task(rng, root, *, windows):
