@@ -21,7 +21,7 @@ from tests.real_windows import app_cycle, edge, restart, steps
 from tests.real_windows.report import run_steps
 from tests.real_windows.trial import ADMINISTRATOR, HERE, CannotRun, StepFailed, Trial
 from tests.support.windows.trials import PASSWORD, PlanningTrial, simulated_trial
-from tests.support.wine import ROOT, TIMEOUT_S, windows_path
+from tests.support.wine import ROOT, TIMEOUT_S, windows_path, wine_prefix
 from tests.support.wine import wine as wine
 
 WINE_STEPS = [steps.become, steps.apply_bundle, steps.next_task_sees_the_new_path]
@@ -290,10 +290,18 @@ def test_page_for_edge_serves_a_sound_and_collects_results():
 @pytest.mark.timeout(2 * TIMEOUT_S)
 def test_confirmation_become_and_bundle_in_wine(wine):
     env = {"PSModulePath": windows_path(ROOT / "tests/support/windows/wine_modules")}
-    names = [step.__name__ for step in WINE_STEPS]
+    names = [step.__name__ for step in WINE_STEPS if step is not steps.next_task_sees_the_new_path]
     result = wine.python("-c", IN_WINE, getpass.getuser(), *names, env=env)
     assert result.returncode == 0, result.stdout + result.stderr
     assert "register" in json.loads((wine.drive_c / "scheduler.json").read_text())["log"]
     (logs,) = (wine.drive_c / "windows-logs").iterdir()
     assert {"become.log", "become.ndjson", "bundle.log"} <= {log.name for log in logs.iterdir()}
     assert list(logs.glob("bundle/runs/*/events.ndjson"))
+
+
+@pytest.mark.timeout(2 * TIMEOUT_S)
+def test_new_path_in_wine(tmp_path):
+    with wine_prefix(tmp_path / "prefix") as wine:
+        step = steps.next_task_sees_the_new_path.__name__
+        result = wine.python("-c", IN_WINE, getpass.getuser(), step)
+    assert result.returncode == 0, result.stdout + result.stderr
