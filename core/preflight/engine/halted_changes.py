@@ -26,6 +26,7 @@ from preflight.engine.preparation import Prepared, plan_request
 from preflight.engine.run_config import basis_digests, module_inputs, plugin_digests
 from preflight.errors import PreflightError
 from preflight.events import Basis, RunStarted
+from preflight.events.warning_gate import warning_event
 from preflight.history.past_applies import last_changes, past_applies
 from preflight.notes.answers import EarlierRollouts
 from preflight.notes.keeper import MAX_HALTS, NoteKeeper
@@ -39,6 +40,7 @@ from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.halt_rules import entries_about
 from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
+from preflight.run.rollout.planning import halt_not_noted
 from preflight.run.state.digests import Digests
 from preflight.system.open_files import connections_that_fit
 
@@ -119,11 +121,14 @@ class HaltedChanges:
         waiting = {name for name in outcome.queued - passed if not outcome.has_broken(name)}
         limit = self._prepared.settings.concurrency or len(plans)
         slots = asyncio.Semaphore(connections_that_fit(limit))
+        untold = set[str]()
 
         async def visit(plan: TargetPlan, halts: list[Halt]) -> None:
             if entries := await self._entries_for(plan.host.name, halts, outcome):
+                untold.add(plan.host.name)
                 async with slots:
-                    await _tell(plan, context, entries)
+                    if await _tell(plan, context, entries):
+                        untold.remove(plan.host.name)
 
         with suppress(Stopped):
             async with context.control.scope(""):
@@ -131,6 +136,8 @@ class HaltedChanges:
                 new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
                 halts = [*{halt.key: halt for halt in self._held}.values(), *new]
                 await asyncio.gather(*(visit(p, halts) for p in plans if p.host.name in waiting))
+        if untold:
+            context.emit(warning_event(halt_not_noted(untold)))
 
     async def _entries_for(
         self, name: str, halts: list[Halt], outcome: RolloutOutcome
@@ -219,7 +226,7 @@ class HaltedChanges:
         return self._plans.get(name)
 
 
-async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> None:
+async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> bool:
     with suppress(PreflightError, TimeoutError):
         note = NoteKeeper(context.notes)
         target = note.attach(context.make_target(plan.host))
@@ -227,9 +234,10 @@ async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> Non
             async with asyncio.timeout(_VISIT_TIMEOUT_S):
                 await target.__aenter__()
                 note.open(target)
-                await note.note_halts(halts)
+                return await note.note_halts(halts)
         finally:
             await target.__aexit__(None, None, None)
+    return False
 
 
 async def is_edited(

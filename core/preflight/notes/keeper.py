@@ -190,8 +190,10 @@ class NoteKeeper:
         """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
         await self._update(partial(self._settled, left, statuses))
 
-    async def note_halts(self, halts: Collection[Halt]) -> None:
+    async def note_halts(self, halts: Collection[Halt]) -> bool:
+        """Add entries, and return whether the target has stored them."""
         await self._update(partial(with_halts, halts))
+        return self._note == self._stored
 
     async def release(self, halts: Collection[Halt], tasks: Collection[str]) -> None:
         """Take ``tasks`` out of these entries, although they have made no change."""
@@ -344,10 +346,11 @@ class NoteKeeper:
                 return
             name, encode = self._target.note_file, msgspec.json.encode
             newer = await exchange(self._target, name, encode(note), known=self._stored_text)
+            is_written = newer is not None
             if newer:
                 note = edit(self._take_over(newer))
-                await write_file(self._target, name, encode(note))
-            elif newer is not None:
+                is_written = await write_file(self._target, name, encode(note))
+            if is_written:
                 self._stored, self._stored_text = note, encode(note)
             self._note = note
 

@@ -157,6 +157,14 @@ def test_the_record_stands_in_for_a_machine_without_a_note(site):
     site.apply("-e", "setting=fixed")
 
 
+def test_a_halt_names_the_machines_that_could_not_note_it(site):
+    assert "could not note" not in site.apply("-e", "setting=bad2", *WAVES, code=1)
+    notes = site.folder / "home/.local/state/preflight-tui/notes"
+    shutil.rmtree(notes)
+    notes.touch()
+    assert "could not note the halt on b, c" in site.apply("-e", "setting=bad3", *WAVES, code=1)
+
+
 def test_a_repeated_halt_tells_a_machine_that_has_missed_the_first(site):
     site.inventory("abcd")
     site.apply(*WAVES, code=1)

@@ -127,6 +127,14 @@ def going_on_without(resumed: Collection[str]) -> NamedWarning:
     return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
 
 
+def halt_not_noted(waiting: Collection[str]) -> NamedWarning:
+    text = (
+        f"could not note the halt on {first_few(sorted(waiting), _MAX_NAMES)}: "
+        "an apply without waves may still make the change there"
+    )
+    return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
+
+
 def _members(project: Project, name: str) -> list[str]:
     try:
         return [host.name for host in select(project, [name], allow_empty=True)]
