@@ -3,8 +3,9 @@ param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: native
 
+# A local run inherits the PATH of its terminal, which may be older than Chocolatey.
 $candidates = @(Get-Command -Name choco.exe -CommandType Application -ErrorAction SilentlyContinue | ForEach-Object { $_.Path })
-foreach ($root in $env:ChocolateyInstall, "$env:ProgramData\chocolatey") {
+foreach ($root in [Environment]::GetEnvironmentVariable('ChocolateyInstall', 'Machine'), "$env:ProgramData\chocolatey") {
     if ($root) {
         $candidates += "$root\bin\choco.exe"
     }
