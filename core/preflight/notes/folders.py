@@ -98,19 +98,29 @@ class Latest(msgspec.Struct, frozen=True):
 class FolderNote(msgspec.Struct, frozen=True, kw_only=True):
     """If the note ``is_complete``, whatever its ``histories`` lack was written on the target.
 
-    ``groups`` and ``latest`` are about a source that Git ignores as a whole. The histories have the
-    stored name under which release 0.7.0 reads them too, and takes them for incomplete.
+    ``groups`` and ``latest`` are about a source that Git ignores as a whole.
     """
 
-    version: Literal[1] = 1
-    histories: Histories = msgspec.field(default_factory=Histories, name="single_files")
+    histories: Histories = {}
     is_complete: bool = False
     groups: list[Group] = []
     latest: Latest | None = None
+    needs_rewrite: bool = False  # it is stored in the form that release 0.7.0 misreads
 
 
-class _Earlier(FolderNote, frozen=True, kw_only=True):
-    files: Histories | None = None  # where release 0.7.0 has complete histories
+class _Stored(msgspec.Struct, kw_only=True, omit_defaults=True):
+    """Complete histories are stored as ``files``, and others as ``single_files``.
+
+    Release 0.8.0 reads that, but writes both as ``single_files``, with ``is_complete``. Release
+    0.7.0 takes those for incomplete, so its bundles delete the doubtful files.
+    """
+
+    version: Literal[1]
+    files: Histories | None = None
+    single_files: Histories = {}
+    is_complete: bool = False
+    groups: list[Group] = []
+    latest: Latest | None = None
 
 
 def note_key(name: str) -> str:
@@ -149,14 +159,15 @@ def after_apply(groups: list[Group], checkout: str, source: Keys, others: Keys) 
 async def read_folder_note(target: Target, folder: str) -> FolderNote:
     """Return the note on a folder, or an empty one."""
     try:
-        note = msgspec.json.decode(await read_file(target, _file_name(folder)), type=_Earlier)
+        note = msgspec.json.decode(await read_file(target, _file_name(folder)), type=_Stored)
     except msgspec.DecodeError:
         return FolderNote()
     return FolderNote(
-        histories=note.files or note.histories,
+        histories=note.files or note.single_files,
         is_complete=note.is_complete or note.files is not None,
         groups=note.groups,
         latest=note.latest,
+        needs_rewrite=note.is_complete,
     )
 
 
@@ -165,8 +176,12 @@ async def write_folder_note(target: Target, folder: str, note: FolderNote) -> bo
     removed = [key for key, history in note.histories.items() if history.version == REMOVED]
     forgotten = set(removed[:-_REMOVED_FILES])
     histories = {key: history for key, history in note.histories.items() if key not in forgotten}
-    content = msgspec.json.encode(replace(note, histories=histories))
-    return await write_file(target, _file_name(folder), content)
+    stored = _Stored(version=1, groups=note.groups, latest=note.latest)
+    if note.is_complete:
+        stored.files = histories
+    else:
+        stored.single_files = histories
+    return await write_file(target, _file_name(folder), msgspec.json.encode(stored))
 
 
 def _file_name(folder: str) -> str:

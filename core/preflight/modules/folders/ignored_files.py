@@ -50,8 +50,10 @@ from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
     FolderNote,
+    Group,
     Histories,
     History,
+    name_key,
     note_key,
     read_folder_note,
     version_of,
@@ -266,10 +268,19 @@ class IgnoredFiles:
         note = before.histories.copy()
         if not before.is_complete:  # nobody knows who brought the files that the source lacks
             note = {self._key(name): _DOUBTFUL for name in self._not_in_source()} | note
+        if before.groups:
+            self._note_owners(note, before.groups)
         own = await self._checkout_id(create=True) if matching else ""
         for name, version in matching.items():
             note[self._key(name)] = self._history(note, name).then(version, own)
         return note
+
+    def _note_owners(self, note: Histories, groups: list[Group]) -> None:
+        """Copy who applied each doubtful file, as 0.7.0 skips the groups of a complete note."""
+        owners = {key: owner for each in groups for owner in each.checkouts for key in each.files}
+        for name in map(self._fold, self._not_in_source()):
+            if note.get(note_key(name)) == _DOUBTFUL and (owner := owners.get(name_key(name))):
+                note[note_key(name)] = replace(_DOUBTFUL, checkout=owner)
 
     async def _note_departures(
         self, note: Histories, now: Comparison, tracked: Collection[str]
@@ -346,7 +357,7 @@ class IgnoredFiles:
 
     async def _write_note(self, histories: Histories, ctx: TaskContext) -> None:
         before = await self._read_note(ctx)
-        note = replace(before, histories=histories, is_complete=True)
+        note = replace(before, histories=histories, is_complete=True, needs_rewrite=False)
         is_written = note == before or await write_folder_note(ctx.target, self._folder, note)
         if is_written:
             self._note = note
