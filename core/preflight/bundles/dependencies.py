@@ -22,6 +22,7 @@ from typing import NamedTuple, cast
 from msgspec.structs import replace
 
 from preflight.bundles.manifest import Machine
+from preflight.bundles.plugin_folders import PluginCall, PluginText
 from preflight.errors import ConfigError, PreflightError
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
@@ -35,7 +36,6 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.plugin_sources import (
     DESTINATION_PARAM,
-    PATH_PARAM,
     SOURCE_PARAM,
     SourceLookup,
     may_be_path,
@@ -93,6 +93,7 @@ class Dependencies:
         self.synced: set[Path] = set()  # by a task that can warn of deleting a colleague's files
         self.whole: set[Path] = set()  # needed by a plugin, whatever ``folders`` selects
         self.selections: set[Selection] = set()
+        self.plugin_calls: dict[str, list[PluginCall]] = {}  # by plugin
         self.templates: dict[Path, str] = {}
         self.secrets: set[str] = set()
         self.warnings: list[NamedWarning] = []
@@ -109,6 +110,12 @@ class Dependencies:
         for task in plan.all_tasks:
             if task.key not in plan.skipped_by_tag:
                 self._scan_task(task, sources.get(task.module))
+
+    def has_other_plugin_folder_in_0_7(self) -> bool:
+        """Return whether release 0.7.0 could run a plugin elsewhere than in ``plugin_folder``."""
+        calls = (call for calls in self.plugin_calls.values() for call in calls)
+        folders = {self._start, *(call.folder_in_0_7(self._start) for call in calls)}
+        return folders != {self._plugin_folder}
 
     def _noting_secrets(self, rendered: Rendered) -> Rendered:
         """Add the secrets that were read for ``rendered``, and return it."""
@@ -164,33 +171,35 @@ class Dependencies:
 
     def _add_plugin_files(self, task: TaskSpec, scope: Scope) -> None:
         """Add what the task's params name, and the sources in the plugin's config."""
-        lookup = SourceLookup(task.folders(self._playbook), self._start)
-        for keys, name in self._named_texts(task, task.params, scope):
-            self._add_plugin_file(task, keys, name, lookup)
-        lookup = SourceLookup(playbook_folders(self._playbook), self._start)
-        for keys, name in self._named_texts(task, self._configs.get(task.module, {}), scope):
-            if any(map(SOURCE_PARAM.search, keys)):
-                self._add_plugin_file(task, keys, name, lookup)
+        folders, config_folders = task.folders(self._playbook), playbook_folders(self._playbook)
+        config = self._named_texts(task, self._configs.get(task.module, {}), scope, config_folders)
+        call = PluginCall(
+            params=list(self._named_texts(task, task.params, scope, folders)),
+            config=[text for text in config if any(map(SOURCE_PARAM.search, text.keys))],
+            folders=[*folders, *config_folders],
+        )
+        self.plugin_calls.setdefault(task.module, []).append(call)
+        for text in call.texts:
+            self._add_plugin_file(task, text)
 
     def _named_texts(
-        self, task: TaskSpec, params: Mapping[str, object], scope: Scope
-    ) -> Iterator[tuple[list[str], str]]:
-        """Yield each rendered text that could be a path, with the keys that lead to it."""
+        self, task: TaskSpec, params: Mapping[str, object], scope: Scope, folders: Sequence[Path]
+    ) -> Iterator[PluginText]:
+        """Yield each rendered text that could be a path."""
+        lookup = SourceLookup(folders, self._start)
         for outer, text in texts_with_paths((), dict(params)):
             as_known = self._render(text, scope).value
             with_defaults = self._render_with_defaults(task, text, scope).value
             for keys, name in texts_with_paths(outer, [as_known, with_defaults]):
                 if name.strip(".") and may_be_path(name) and UNKNOWN not in name:
-                    yield [key for key in keys if isinstance(key, str)], name
+                    yield PluginText([key for key in keys if isinstance(key, str)], name, lookup)
 
-    def _add_plugin_file(
-        self, task: TaskSpec, keys: Sequence[str], name: str, lookup: SourceLookup
-    ) -> None:
+    def _add_plugin_file(self, task: TaskSpec, text: PluginText) -> None:
         """Add what exists. A bare word means a folder only in a param named like a source."""
-        gets_full_path = len(keys) == 1 and PATH_PARAM.match(keys[0])
+        keys, name, lookup = text
 
         def warn(message: str) -> None:
-            if gets_full_path:
+            if text.is_source:
                 self._warn(task, message)
 
         paths = {lookup.find(name, lambda warning: warn(warning.text))}
@@ -200,7 +209,7 @@ class Dependencies:
             return
         if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
-        if not (gets_full_path or lookup.is_diverted(name)):  # the plugin may open it as written
+        if not (text.is_source or lookup.is_diverted(name)):  # the plugin may open it as written
             paths.add(_absolute(name, [self._plugin_folder]))
         is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
         if is_path or not DESTINATION_PARAM.search(keys[-1]):

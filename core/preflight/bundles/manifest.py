@@ -26,7 +26,7 @@ RESULTS_VERSION = 5
 ROLES_VERSION = 6
 """Format 5 plus the variables and search order of roles, which older engines would ignore."""
 SHARED_ROLES_VERSION = 7
-"""Format 6 plus roles that see each other's variables, and search ``files`` first."""
+"""Format 6 plus roles that share variables and search ``files`` first, and one plugin folder."""
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")

@@ -173,7 +173,8 @@ def _add_origins(
 
 def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
     """Return the oldest format that can hold the bundle."""
-    if any(task.is_in_role or task.hosts_file for task in tasks):
+    has_role_rules = any(task.is_in_role or task.hosts_file for task in tasks)
+    if has_role_rules or dependencies.has_other_plugin_folder_in_0_7():
         return SHARED_ROLES_VERSION
     has_variables = any(each.role and each.role.names for each in actions_of(tasks))
     if has_variables or any(task.config_files for task in tasks):

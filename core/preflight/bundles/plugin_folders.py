@@ -1,0 +1,99 @@
+"""Work out where release 0.7.0 runs the plugins of a bundle.
+
+That release chose a folder for each call, from which the call's sources opened as written. Its
+bundles rely on that, and it misreads a newer bundle that expects another folder. Today a plugin has
+one process, so in a bundle of 0.7.0 it gets the one folder that suits its calls best.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from preflight.project.playbook.model import bundled_name, resolve_source
+from preflight.project.playbook.plugin_sources import DESTINATION_PARAM, PATH_PARAM, SourceLookup
+from preflight.system import packed
+
+MADE_BY_0_7 = "preflight-tui 0.7.0"
+
+NamedFile = tuple[str, Path]
+"""A relative name as it is written, and the file that it means."""
+
+
+class PluginText(NamedTuple):
+    """A text in a plugin's params or config, with the keys that lead to it."""
+
+    keys: Sequence[str]
+    name: str
+    lookup: SourceLookup
+
+    @property
+    def is_source(self) -> bool:
+        return len(self.keys) == 1 and PATH_PARAM.match(self.keys[0]) is not None
+
+
+class PluginCall(NamedTuple):
+    """The texts that a plugin gets for one task or loop item, and the folders of that task."""
+
+    params: Sequence[PluginText]
+    config: Sequence[PluginText]
+    folders: Sequence[Path]
+
+    @property
+    def texts(self) -> list[PluginText]:
+        return [*self.params, *self.config]
+
+    def folder_in_0_7(self, start: Path) -> Path:
+        """Return the first folder from which all its files open, or else ``start``."""
+        files = _sources(self.texts) | _other_files(self.params, start)
+        folders = (Path(os.path.abspath(each)) for each in (start, *self.folders))
+        return next((each for each in folders if not _count_missed(files, each)), start)
+
+
+def shared_folder(calls: Sequence[PluginCall], start: Path) -> Path:
+    """Return the folder from which one process opens the most of what it opened in 0.7.0.
+
+    A source beside its task counts least, because it can still arrive as a full path.
+    """
+    folders = [call.folder_in_0_7(start) for call in calls]
+    sources, essential = set[NamedFile](), set[NamedFile]()
+    for call, folder in zip(calls, folders, strict=True):
+        sources |= _sources(call.texts)
+        essential |= _other_files(call.texts, folder)
+        essential |= _sources(text for text in call.texts if not _is_beside_task(text))
+    return min(
+        dict.fromkeys([*folders, start]),
+        key=lambda folder: (_count_missed(essential, folder), _count_missed(sources, folder)),
+    )
+
+
+def _is_beside_task(text: PluginText) -> bool:
+    return packed.exists(resolve_source(text.name, text.lookup.folders))
+
+
+def _sources(texts: Iterable[PluginText]) -> set[NamedFile]:
+    return _existing((text.name, text.lookup.find(text.name)) for text in texts if text.is_source)
+
+
+def _other_files(texts: Iterable[PluginText], folder: Path) -> set[NamedFile]:
+    """Return what the texts that are neither source nor destination name in ``folder``."""
+    return _existing(
+        (text.name, Path(os.path.abspath(folder / text.name)))
+        for text in texts
+        if text.name.strip("./")
+        and not (text.is_source or any(map(DESTINATION_PARAM.search, text.keys[:1])))
+    )
+
+
+def _existing(files: Iterable[NamedFile]) -> set[NamedFile]:
+    return {(name, path) for name, path in files if not bundled_name(name) and packed.exists(path)}
+
+
+def _count_missed(files: Iterable[NamedFile], folder: Path) -> int:
+    """Count the files whose name does not lead to them from ``folder``."""
+    return sum(
+        not folder.is_dir() or os.path.realpath(folder / name) != os.path.realpath(path)
+        for name, path in files
+    )
