@@ -28,7 +28,7 @@ from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.privacy import is_windows, public_files
 from preflight.project.nested import as_dict
 from preflight.project.parsing.modes import known_mode
-from preflight.project.playbook.plugin_sources import SourceLookup
+from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
 from preflight.redaction import (
     hidden,
     is_private_mode,
@@ -85,6 +85,9 @@ class FileRules:
             self._show_diff[index] = show_diff
         if (mode := known_mode(args.get("mode"))) is not None:
             self._modes[index] = f"{mode:04o}"
+        if not self.is_bundled:
+            for warning in namesake_warnings(args, schema, plugin.folder):
+                self.warn(warning, ctx)
         return self._lookup(ctx).with_full_paths(
             args, schema, plugin.folder, partial(self.warn, ctx=ctx)
         )

@@ -162,7 +162,8 @@ def plugin_environment(
     """Return a plugin's environment, without variables that match the ``withheld`` globs.
 
     Everything else is inherited, because plugins may rely on proxy, cloud or custom variables. The
-    SDK shim is appended to ``PYTHONPATH``.
+    SDK shim is appended to ``PYTHONPATH``, whose entries become absolute if they exist here: the
+    plugin runs in another folder.
     """
     hidden = (*WITHHELD_VARIABLES, *withheld)
     visible = {
@@ -171,6 +172,7 @@ def plugin_environment(
         if not any(fnmatchcase(name, pattern) for pattern in hidden)
     }
     inherited = visible.pop("PYTHONPATH", "").split(os.pathsep)
+    inherited = [os.path.abspath(entry) if os.path.exists(entry) else entry for entry in inherited]
     entries = [entry for entry in (*inherited, sdk_shim_directory()) if entry]
     return {**visible, "PYTHONPATH": os.pathsep.join(entries)} if entries else visible
 

@@ -21,7 +21,7 @@ from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
-from preflight.project.playbook.plugin_sources import SourceLookup
+from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 from preflight.warnings import Warn
@@ -170,6 +170,9 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
+        if plugin.start is None:  # a bundle does not depend on the current folder
+            for warning in namesake_warnings(config, handshake.config_schema, plugin.folder):
+                ctx.warn(warning)
         lookup = SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
         return lookup.with_full_paths(config, handshake.config_schema, plugin.folder, ctx.warn)
 

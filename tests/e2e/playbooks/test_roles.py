@@ -274,22 +274,33 @@ def test_backslashes_keep_their_meaning_outside_roles(site):
 
 
 @pytest.mark.parametrize(
-    ("value", "is_doubled"),
+    ("value", "is_misread"),
     [
         (r"""{{ "C:\\temp\\new" }}""", True),
         (r"""{{ "C:\temp" }} {{ "ab" | regex_replace("(a)", "\\1") }}""", True),
+        (r"""{{ ["a", "b"] | join("\n") }}""", True),
+        (r"""{{ "a" | regex_replace("a", "b") ~ "\t" }}""", True),
+        (r"""{{ "a" ~ "\r\n" }}""", True),
+        (r"""{{ "a" | regex_replace("\n", "\t") }}{% set end = "\n" %}""", False),
+        (r"""{{ "C:\temp" ~ "\new" ~ "D:\n" }}""", False),
         (r"""{{ "C:\temp" }}""", False),
         (r"""{{ "\\nas\films" }}""", False),
         (r"""\\{{ "server" }}""", False),
         (r"""{% set path = "C:\\temp" %}{{ path }}""", False),
     ],
 )
-def test_backslashes_doubled_for_0_7_0_are_named_and_still_apply(site, value, is_doubled):
+def test_backslashes_written_for_0_7_0_are_named_and_still_apply(site, value, is_misread):
     role(site, writes(site, "{{ paths[0] }}"), vars=f"paths:\n  - '{value}'")
     for output in (site.run("validate", "site.yml"), site.apply()):
-        assert ("vars/main.yml:2" in output and "[misread_value]" in output) == is_doubled
+        assert ("vars/main.yml:2" in output and "[misread_value]" in output) == is_misread
     move_to_actions(site)
     apply_strictly(site)
+
+
+def test_newline_in_double_quotes_of_yaml_is_a_newline(site):
+    role(site, writes(site, "{{ films }}"), defaults=r"""films: "{{ ['a', 'b'] | join('\n') }}" """)
+    apply_strictly(site)
+    assert site.read("out") == "a\nb"
 
 
 def test_variable_file_with_a_mistake_stops_a_new_project(tmp_path):

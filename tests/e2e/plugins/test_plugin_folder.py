@@ -79,7 +79,8 @@ def test_plugins_of_earlier_releases_publish_what_they_collected(tmp_path, room,
 
     playlists, warnings = apply(tmp_path / start, tmp_path / "project" / room / "site.yml")
     assert playlists == ["settings logo", "settings welcome", "settings welcome slide"]
-    assert warnings == ([] if room == "." else ["plugin_path_undeclared"])
+    has_full_path, has_namesake = room != ".", start == "elsewhere"
+    assert warnings == ["plugin_path_undeclared"] * (has_full_path + has_namesake)
 
 
 def test_undeclared_text_arrives_the_same_wherever_the_run_began(tmp_path):
@@ -130,18 +131,26 @@ def test_bundle_runs_the_plugin_in_its_copy_of_the_projects_folder(tmp_path, roo
     assert apply(tmp_path, "--bundle", next(tmp_path.glob("*.zip"))) == (["fallback project"], [])
 
 
-def test_bundle_of_an_earlier_release_runs_the_plugin_where_it_was_staged(tmp_path, room):
-    assert preflight(room, "stage", "site.yml", "--bundle-output-dir", str(tmp_path)).code == 0
+def stage_as(release, tmp_path, start, playbook):
+    """Write ``old.zip`` as a release without ``plugin_folder`` would. Return today's format."""
+    assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
     with zipfile.ZipFile(next(tmp_path.glob("*.zip"))) as bundle:
         entries = {name: bundle.read(name) for name in bundle.namelist()}
     plan, manifest = json.loads(entries["plan.json"]), json.loads(entries["manifest.json"])
-    del plan["plugin_folder"]
+    plan.pop("plugin_folder", None)
+    manifest["made_by"] = f"preflight-tui {release}"
     data = entries["plan.json"] = json.dumps(plan).encode()
     manifest["files"]["plan.json"] |= {"sha256": sha256(data).hexdigest(), "size": len(data)}
     entries["manifest.json"] = json.dumps(manifest).encode()
     with zipfile.ZipFile(tmp_path / "old.zip", "w") as bundle:
         for name, data in entries.items():
             bundle.writestr(name, data)
+    return manifest["format_version"]
+
+
+@pytest.mark.parametrize("release", ["0.5.0", "0.7.0"])
+def test_bundle_of_an_earlier_release_runs_the_plugin_where_it_was_staged(tmp_path, room, release):
+    assert stage_as(release, tmp_path, room, "site.yml") == 7
     assert apply(tmp_path, "--bundle", "old.zip") == (["fallback room"], [])
 
 
@@ -151,3 +160,60 @@ def test_plugin_is_inspected_in_the_projects_folder(room):
     assert (
         '"version": "project"' in preflight(room, "plugin", "info", "cms", "--output", "json").out
     )
+
+
+# The content of each file that a call names, marked if its name arrived as a full path.
+REPORTS = '" ".join("full:" * Path(x).is_absolute() + Path(x).read_text() for x in args.values())'
+
+
+@pytest.mark.parametrize(
+    ("release", "start", "calls", "slides", "version"),
+    [
+        ("0.7.0", ".", [{"source": "a"}, {"src": "{{ 'b' }}"}], "a b", 7),
+        ("0.7.0", ".", [{"source": "a", "slide": "b"}], "a b", 7),
+        ("0.7.0", ".", [{"source": "top"}], "top", 3),
+        ("0.7.0", ".", [{"source": "top"}, {"source": "a"}, {"source": "b"}], "full:top a b", 7),
+        (
+            "0.7.0",
+            ".",
+            [{"source": "a"}, {"source": "b"}, {"slide": "top"}],
+            "full:a full:b top",
+            7,
+        ),
+        ("0.7.0", "other", [{"source": "a"}, {"source": "c"}], "full:a c", 7),
+        ("0.8.0", ".", [{"source": "a"}], "full:a", 7),
+        ("0.5.0", ".", [{"source": "a"}], "full:a", 7),
+    ],
+)
+def test_only_a_bundle_of_0_7_0_runs_the_plugin_where_its_params_open(
+    tmp_path, release, start, calls, slides, version
+):
+    project = tmp_path / "project"
+    files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks_of("cms", *calls)}}
+    files |= {"top": "top", "room/a": "a", "room/b": "b", "other/c": "c"}
+    create(project, files | plugin("cms", REPORTS))
+    assert stage_as(release, tmp_path, project / start, str(project / "room/site.yml")) == version
+    shutil.rmtree(project)
+    assert apply(tmp_path, "--bundle", "old.zip")[0] == [f"fallback {slides}"]
+
+
+@pytest.mark.parametrize(
+    ("value", "schema", "warns"),
+    [
+        ("logo", {}, True),
+        ([{"src": "logo"}], {}, True),
+        ([{"src": "logo"}], {"format": "text"}, False),
+        (["logo"], {"format": "controller-path"}, False),
+        ([".", "site.yml", "preflight.yml", "link"], {}, False),
+    ],
+)
+def test_namesake_in_the_current_folder_is_pointed_out(room, value, schema, warns):
+    files = {"room/site.yml": {"tasks": tasks_of("cms", {"slide": value})}, "link": ""}
+    create(room.parent, files | plugin("cms", '"slide"', {"slide": schema}))
+    (room / "link").symlink_to("../link")
+    assert apply(room, "site.yml")[1] == ["plugin_path_undeclared"] * warns
+
+
+def test_bundle_ignores_a_namesake_in_the_current_folder(tmp_path, room):
+    assert preflight(room, "stage", "site.yml", "--bundle-output-dir", str(tmp_path)).code == 0
+    assert apply(room, "--bundle", next(tmp_path.glob("*.zip"))) == (["fallback project"], [])

@@ -85,6 +85,15 @@ async def test_keeps_the_users_pythonpath(tmp_path: Path, monkeypatch: pytest.Mo
     assert await sdk_used_by(write_fake_plugin(tmp_path, f"{sys.executable} -S")) == str(copy)
 
 
+def test_relative_pythonpath_starts_in_the_current_folder_if_it_is_there(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "lib").mkdir()
+    monkeypatch.chdir(tmp_path)
+    entries = plugin_environment({"PYTHONPATH": "lib::.:in-project"})["PYTHONPATH"].split(":")
+    assert entries[:-1] == [str(tmp_path / "lib"), str(tmp_path), "in-project"]
+
+
 def test_withholds_the_age_identity() -> None:
     variables = plugin_environment({"PYTHONPATH": "/mine", IDENTITY_VARIABLE: "AGE-SECRET"})
     assert variables == {"PYTHONPATH": f"/mine:{PLUGINS}/preflight_sdk/offered"}

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
@@ -38,6 +38,7 @@ PATH_FORMAT = "controller-path"
 """The ``format`` with which a schema declares a path on the controller."""
 
 _MAX_PATH_CHARS = 1024
+_FIX = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
 
 
 def may_be_path(text: str) -> bool:
@@ -55,6 +56,45 @@ def _is_relative_path(value: object) -> TypeGuard[str]:
 
 def _as_text(path: Path, name: str) -> str:
     return f"{path}/" if name.endswith("/") else str(path)
+
+
+def _is_text(schema: Mapping[str, object]) -> bool:
+    return "enum" in schema or "pattern" in schema or schema.get("format") == "text"
+
+
+def _item_schema(schema: Mapping[str, object]) -> dict[str, object]:
+    return {"format": schema.get("format"), **as_dict(schema.get("items"))}
+
+
+def namesake_warnings(
+    args: Mapping[str, object], schema: object, runs_in: Path
+) -> Iterator[NamedWarning]:
+    """Warn of each text that names one file in the current folder, and another in ``runs_in``."""
+    if os.path.exists(runs_in) and os.path.samefile(runs_in, os.curdir):
+        return
+    for keys, name in _undeclared_names((), dict(args), as_dict(schema)):
+        is_looked_up = len(keys) == 1 and PATH_PARAM.match(keys[0])
+        is_in_both = os.path.exists(name) and os.path.exists(runs_in / name)
+        if is_in_both and not is_looked_up and not os.path.samefile(name, runs_in / name):
+            yield Warn.PLUGIN_PATH_UNDECLARED.saying(
+                f"if the plugin opens {'.'.join(keys)} {name}, it gets the one in the project's "
+                f"folder, not the one in the current folder: {_FIX}"
+            )
+
+
+def _undeclared_names(
+    keys: tuple[str, ...], value: object, schema: Mapping[str, object]
+) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Yield each text that may be a relative path, with the keys that lead to it."""
+    if _is_text(schema):
+        return
+    for item in as_list(value):
+        yield from _undeclared_names(keys, item, _item_schema(schema))
+    properties = as_dict(schema.get("properties"))
+    for key, item in as_dict(value).items():
+        yield from _undeclared_names((*keys, str(key)), item, as_dict(properties.get(key)))
+    if _is_relative_path(value) and value.strip("./\\") and schema.get("format") != PATH_FORMAT:
+        yield keys, value
 
 
 class SourceLookup(NamedTuple):
@@ -104,23 +144,20 @@ class SourceLookup(NamedTuple):
 
         def located(key: str, value: object, schema: dict[str, object]) -> object:
             if items := as_list(value):
-                inner = {"format": schema.get("format"), **as_dict(schema.get("items"))}
-                return [located(key, item, inner) for item in items]
+                return [located(key, item, _item_schema(schema)) for item in items]
             if not _is_relative_path(value):
                 return value
             if schema.get("format") == PATH_FORMAT:
                 return _as_text(self.find(value, warn), value)
-            is_text = "enum" in schema or "pattern" in schema or schema.get("format") == "text"
-            if is_text or not PATH_PARAM.match(key):
+            if _is_text(schema) or not PATH_PARAM.match(key):
                 return value
             path = self.find(value, warn)
             opens_as_written = os.path.realpath(runs_in / value) == os.path.realpath(path)
             if opens_as_written or not packed.exists(resolve_source(value, self.folders)):
                 return value
-            fix = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
             warn(
                 Warn.PLUGIN_PATH_UNDECLARED.saying(
-                    f"{key} {value} reaches the plugin as a full path on the controller: {fix}"
+                    f"{key} {value} reaches the plugin as a full path on the controller: {_FIX}"
                 )
             )
             return _as_text(path, value)

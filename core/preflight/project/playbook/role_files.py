@@ -52,16 +52,20 @@ class _RoleBuilder(_ActionBuilder):
         return value
 
 
-def _doubled_backslash_warnings(source: Source) -> Iterator[NamedWarning]:
+def _backslash_warnings(source: Source) -> Iterator[NamedWarning]:
     """Release 0.7.0 read the backslashes of a role's variables as escapes."""
     for node, path in source.scalars():
-        if node.tag != "!unsafe" and "\\\\" in node.value.partition("{{")[2]:
-            from preflight.project.templating.like_ansible import has_doubled_backslashes  # slow
+        if node.tag != "!unsafe" and "\\" in node.value.partition("{{")[2]:
+            from preflight.project.templating import like_ansible  # slow
 
-            if has_doubled_backslashes(node.value):
+            if like_ansible.has_doubled_backslashes(node.value):
                 cause = r"inside {{ }}, \\ stays two backslashes, as in Ansible"
                 problem = source.problem(f"{cause}: if you mean one, write it once", path)
                 yield Warn.MISREAD_VALUE.about(problem)
+            if escape := like_ansible.lone_escape(node.value):
+                cause = "inside {{ }}, " + escape + " keeps its backslash, as in Ansible"
+                fix = "for a newline or a tab, write the whole value in YAML's double quotes"
+                yield Warn.MISREAD_VALUE.about(source.problem(f"{cause}: {fix}", path))
 
 
 class RoleFiles:
@@ -97,7 +101,7 @@ class RoleFiles:
         self.warnings += files.warnings
         if builder is _RoleBuilder:
             for source in files.sources:
-                self.warnings += _doubled_backslash_warnings(source)
+                self.warnings += _backslash_warnings(source)
         for problem in files.problems:
             problem.message = f"the action gets no variables from this file: {problem.message}"
             self.warnings.append(Warn.VARS_FILE_IGNORED.about(problem))
