@@ -27,6 +27,7 @@ from preflight_tui.command.shared.printing import print_error, print_json, print
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.views import fleet
+from preflight_tui.views.command_line import typed
 from preflight_tui.views.commits import describe_last_change
 from preflight_tui.views.parts import text_of
 
@@ -95,6 +96,15 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
     for answer, totals in fleet.totals(targets).items():
         if totals:
             print_error(f"{answer}: {', '.join(text_of(total.parts) for total in totals)}")
+    for playbook in _with_unknown_health(targets):
+        print_error(f"To check the unknown health: {typed(['health', playbook])}")
+
+
+def _with_unknown_health(targets: list[TargetStatus]) -> list[str]:
+    """Return the playbooks whose verdict is unknown on a target that may answer."""
+    online = (status for status in targets if status.reachable is not False)
+    verdicts = (health for status in online for health in status.verdicts)
+    return sorted({health.playbook for health in verdicts if health.verdict == "unknown"})
 
 
 def _csv_row(status: TargetStatus, now: float) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""The earlier halts that a check or a plain apply has met, and the rollout to offer after them."""
+"""The earlier halts that a run has met, and the rollout to offer after them."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from preflight.events import Diagnostic, Event, HaltNotice, RunStarted, TargetFi
 from preflight.history.halts import describe_halt
 from preflight.project.rollout import RolloutOptions
 from preflight.warnings import Warn
+from preflight_tui.views.old_halts import OldHalts
 from preflight_tui.views.sanitize import one_line
 
 OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"
@@ -45,33 +46,46 @@ def _by_relevance(halts: Iterable[HaltNotice]) -> list[HaltNotice]:
 
 
 class OpenHalts:
-    """An event sink. A rollout meets none: it reports its own halt."""
+    """An event sink. A rollout's own halt is not among them."""
 
     def __init__(self) -> None:
         self._by_target: dict[str, list[HaltNotice]] = {}
-        self._has_waves = self._is_apply = False
+        self._has_waves = self._is_apply = self._is_rollout = False
         self._has_warned = False
         self.has_refused = False
         """Whether a plain apply was refused a held change, as its retry would be."""
-        self.stopped_at: set[str] = set()
+        self._stopped_at: set[str] = set()
+        self._old = OldHalts()
 
     def __call__(self, event: Event) -> None:
+        self._old(event)
         if isinstance(event, RunStarted):
             self._has_waves = bool(event.rollout or event.rollout_of_apply)
             self._is_apply = event.mode == "apply"
+            self._is_rollout = event.rollout is not None
         elif isinstance(event, TargetFinished) and event.halts:
             self._by_target[event.target] = event.halts
-            self.stopped_at.update(halt.broke for halt in event.halts)
+            # A rollout may have repaired the machine since the others were checked.
+            still_open = (h for h in event.halts if h.kind == "broken" or not self._is_rollout)
+            self._stopped_at.update(halt.broke for halt in still_open)
         elif isinstance(event, Diagnostic) and event.code == Warn.ROLLOUT_STOPPED:
             self._has_warned = not self._has_waves
             self.has_refused |= self._is_apply and self._has_warned and event.level == "error"
 
     @property
+    def stopped_at(self) -> list[str]:
+        return sorted(self._stopped_at) or self._old.stopped_at
+
+    @property
     def notices(self) -> list[HaltNotice]:
-        return [halt for target in sorted(self._by_target) for halt in self._by_target[target]]
+        halts = (halt for target in sorted(self._by_target) for halt in self._by_target[target])
+        return [halt for halt in halts if halt.broke in self._stopped_at]
 
     @property
     def broken_by_held_change(self) -> set[str]:
+        """Empty in a rollout, whose own halt says how to go on."""
+        if self._is_rollout:
+            return set()
         return {halt.broke for halt in self.notices if halt.kind == "held"}
 
     def lines(self) -> list[str]:
@@ -79,6 +93,8 @@ class OpenHalts:
 
     def rollout(self, recorded: RolloutOptions | None = None) -> RolloutOptions:
         """Return the flags for the next apply. Those ``recorded`` here count if none are noted."""
+        if self._is_rollout:  # it is repeated with its own flags
+            return RolloutOptions()
         if (noted := noted_rollout(self.notices)) is not None:
             return noted
         if recorded and recorded != RolloutOptions() and (self.stopped_at or self._has_warned):

@@ -64,6 +64,7 @@ class Waves:
         self.outcome = RolloutOutcome()
         self.changed = False
         self._soak_ends_at = 0.0
+        self._broken: set[str] = set()  # by an earlier rollout, as their notes say
 
     def update(self, event: Event) -> None:
         """Apply one event."""
@@ -74,6 +75,8 @@ class Waves:
         if self.plan is None:
             return
         self.outcome.update(event)
+        if isinstance(event, TargetFinished):
+            self._broken.update(halt.broke for halt in event.halts if halt.kind == "broken")
         match event:
             case RolloutPlanned():
                 self.planned = event
@@ -150,7 +153,7 @@ class Waves:
         """Return the targets whose trouble is older than this run, by the words that say so."""
         first_waves = (each.waves[:1] for each in (self.plan, self.planned) if each is not None)
         resumed = (wave for waves in first_waves for wave in waves if wave.kind == "resumed")
-        changed_earlier = {name for wave in resumed for name in wave.targets}
+        changed_earlier = {name for wave in resumed for name in wave.targets} | self._broken
         unhealthy = self._still_unhealthy()
         troubles = {
             "Still unhealthy since an earlier rollout:": [

@@ -10,7 +10,7 @@ FLAGS = ["--waves", "1,1,rest", "--soak", "10ms"]
 HELD = f"held: Player, which broke a (applied by {getpass.getuser()})"
 
 
-def halted_site(folder, *, has_record=False):
+def halted_site(folder, *, has_record=False, old_page="home"):
     """Without the rollout's record, the project is like a colleague's checkout."""
     site = Site(folder)
     site.targets(*"abc")
@@ -18,7 +18,7 @@ def halted_site(folder, *, has_record=False):
     site.write("preflight.yml", json.dumps({**config, "warnings": {"rollout_stopped": "error"}}))
     for name in "abc":
         site.write(name, "volume=4")
-        site.write(f"{name}.page", "home")
+        site.write(f"{name}.page", old_page)
     page = {"dest": "{{ target.name }}.page", "content": "home"}
     site.playbook(
         {"name": "Page", "file": page, "tags": ["page"]},

@@ -485,8 +485,8 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     ``status``: ok, failed, unreachable, refused, cancelled or not_started. A dry run names the
     health checks that an apply would run, and has a digest of them for a review.
     ``last_change`` is set if the target has stored this run as its last change.
-    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout, and ``halts`` has
-    those that still concern it after this run, the oldest first.
+    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout. ``halts`` has the
+    earlier halts that still concern it after this run, the oldest first.
     ``warning`` is the name of the warning, set to ``error``, that failed it outside any task.
     ``no_contact`` says why it is unreachable: ``offline`` or ``no_login``.
     """

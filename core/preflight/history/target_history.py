@@ -387,11 +387,13 @@ class _Summary:
         """Store a run's notices. Only one that got through all tasks shows that a halt is over."""
         playbook, halts = reader.run.playbook, self._history(event.target).halts
         attempt = self._ledger(event.target).attempts.get(playbook)
-        is_plain = reader.started.rollout is None  # a rollout has no notices
+        is_plain = reader.started.rollout is None
         is_through = event.status == "ok" or (is_plain and event.reason in _ABOUT_HEALTH)
         earlier = halts.pop(playbook, [])
         if is_through and not (attempt and attempt.has_tags):
             earlier = []
+        elif event.counts.changed:  # that may be an edit of another task of the held change
+            earlier = [each for each in earlier if each.kind != "held"]
         latest = {(each.broke, each.applied.run_id): each for each in (*earlier, *event.halts)}
         if latest:
             halts[playbook] = [*latest.values()]

@@ -213,8 +213,9 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
 
 def _is_still_held(halt: HaltNotice, playbook: str, assessment: Assessment) -> bool:
-    edits = (e for e in assessment.uncertainties if e.cause in EDITS and e.playbook == playbook)
-    if halt.kind != "held" or any(halt.tasks.keys() & edit.tasks for edit in edits):
+    """Any edit may end the hold: a notice names only the tasks that this target lacks."""
+    is_edited = any(e.cause in EDITS and e.playbook == playbook for e in assessment.uncertainties)
+    if halt.kind != "held" or is_edited:
         return False
     return any(task.run_key in halt.tasks for task in assessment.pending)
 

@@ -102,3 +102,37 @@ def test_after_a_colleagues_repair_neither_verdict_nor_halt_nor_flags_remain(sit
     assert offer(site.run("check", "site.yml")) == ["apply", "site.yml"]
     row = status(site)["a"]
     assert (row["condition"], row["halts"]) == ("unknown", [])
+    assert "preflight health site.yml" in site.run("status")
+    site.run("health", "site.yml")
+    assert "preflight health" not in site.run("status")
+
+
+def test_a_rollout_that_halts_again_names_the_earlier_change(site):
+    site.edit("site.yml", "home", "news")
+    output = site.apply(*FLAGS, code=1)
+    assert HELD in output
+    assert "if the earlier rollout's change is not the cause" in output
+    assert offer(output) == ["apply", "site.yml", *FLAGS]
+    site.edit("site.yml", "volume=bad", "volume=5")
+    assert "A halt is open" not in site.apply(*FLAGS)
+
+
+def test_an_edit_of_the_page_that_halted_with_the_settings_ends_held_in_the_status(tmp_path):
+    site = halted_site(tmp_path / "site", old_page="old")
+    site.apply("--tags", "page", "-t", "!a", *FLAGS)
+    site.run("check", "site.yml", code=1)
+    assert HELD in site.run("status")
+    site.edit("site.yml", "home", "news")
+    assert "held" not in site.run("status")
+    site.apply("--tags", "page", "-t", "!a", *FLAGS)
+    assert "held" not in site.run("status")
+
+
+def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(tmp_path):
+    site = halted_site(tmp_path / "site", old_page="old")
+    site.edit("site.yml", "volume=bad", "volume=4")
+    site.apply("-t", "b,c", *FLAGS)
+    site.edit("site.yml", "home", "news")
+    output = site.apply("--tags", "page", *FLAGS, code=1)
+    assert "wave 1 starts: b" in output
+    assert "Still unhealthy since an earlier rollout: a" in output

@@ -119,7 +119,9 @@ class Judge:
         if self._unfinished.intersection(members) or not self._members.count(*WAITING, *IN_ROUND):
             return ""
         others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
-        return f"; if the change is not the cause, {self._leave_out.format(selector=others)}"
+        were_broken = all(member.first_check.earlier.broken_at for member in members)
+        change = "the earlier rollout's change" if were_broken else "the change"
+        return f"; if {change} is not the cause, {self._leave_out.format(selector=others)}"
 
     def _raises_doubt(self, member: Member, health: HealthChecked) -> bool:
         if member in self._accepted or member.state is State.IN_DOUBT:

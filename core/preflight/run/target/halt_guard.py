@@ -113,6 +113,10 @@ class HaltGuard:
         ]
         return [*notices, own] if (own := self._own_notice()) else notices
 
+    def still_broken(self, notices: Sequence[HaltNotice]) -> list[HaltNotice]:
+        """Return which notices of a rollout's first check remain after the target's tasks."""
+        return [each for each in notices if each.kind == "broken" and self._context.note.own_stop]
+
     def noted_halts(self, changes: Collection[str]) -> NotedHalts | None:
         """Return the summary that events had before they had notices."""
         earlier = self._context.note.earlier_rollouts

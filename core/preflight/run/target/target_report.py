@@ -189,6 +189,7 @@ class TargetReport:
                 counts=self.outcomes.counts,
                 reason=reason,
                 message=message,
+                halts=self.halts,
             )
         )
         return "not_started"

@@ -148,6 +148,7 @@ class TargetRun:
         if tasks.outcomes.status == "ok":
             release = partial(HaltGuard(plan, context).release_needless, tasks.outcomes.statuses)
             await self._unless_cancelled(release)
+        report.halts = HaltGuard(plan, context).still_broken(report.halts)
         return ending
 
     async def _run_without_waves(
@@ -234,12 +235,21 @@ class TargetRun:
             self.report.outcomes = first.outcomes
             await self._settle_notes(context)
             await self._evaluate_health(context, "after")
+            await self._report_halts(first, context)
             return self.report.completed
         if turn is None or (self.report.objection and not first.is_up_to_date):
             return self.report.objected
         health = await self._evaluate_health(context, "before")
+        await self._report_halts(first, context)
         await turn.queue(first.context, first.outcomes.statuses, health)
         return None
+
+    async def _report_halts(self, first: FirstCheck, context: TargetContext) -> None:
+        """Say what a check would. An interrupted soak is no news to the rollout that repeats it."""
+        guard = HaltGuard(self._plan, context)
+        if changes := guard.changes(first.outcomes.statuses):
+            await guard.load()
+        self.report.halts = [each for each in guard.notices(changes) if each.kind != "unproven"]
 
     async def _admit(self, stage: Stage) -> bool:
         return self._turn is None or await self._turn.admit(stage)

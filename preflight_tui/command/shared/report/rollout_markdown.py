@@ -21,7 +21,8 @@ def rollout_markdown(results: Results, end: RunFinished) -> str:
         for words, names in waves.earlier_troubles().items()
     ]
     if halts.stopped_at:
-        paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(sorted(halts.stopped_at)))}")
+        paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(halts.stopped_at))}")
+    if halts.notices:
         paragraphs.append(escape("; ".join(halts.lines())[:_MAX_REASON_CHARS]))
         if flags := " ".join(rollout_flags(halts.rollout())):
             paragraphs.append(f"Apply in waves, with {escape(flags)}")

@@ -143,7 +143,7 @@ def _left_out(problem: Problem, results: Results, layout: Layout) -> list[Parts]
 
 def _open_halts(results: Results, layout: Layout) -> list[Parts]:
     halts = results.problems.halts
-    if not (names := sorted(halts.stopped_at)):
+    if not (names := halts.stopped_at):
         return []
     heading = layout.heading([(f"! {OPEN_HALT_HEADING}", "warning")], names, _MAX_NAMES)
     return heading + [line for text in halts.lines() for line in layout.wrap(text)]
