@@ -168,8 +168,10 @@ class HaltedChanges:
             tasks, suspects = frozenset(applied), frozenset(outcome.tasks_to_blame(name, handlers))
             if name in self._notes and name not in outcome.healthy_before:
                 # What broke it earlier is still on it, and may well be the cause again.
-                tasks |= self._notes[name].breaking_tasks
-                for earlier in entries_about(name, self._notes):
+                entries = entries_about(name, self._notes)
+                if not entries:  # its own note also lists unrelated tasks that have run since
+                    tasks |= self._notes[name].breaking_tasks
+                for earlier in entries:
                     tasks |= earlier.tasks
                     suspects |= earlier.suspects - plan.skipped_by_tag
             if suspects:

@@ -209,7 +209,8 @@ class Team:
         broken = changed.keys() & self.broken()
         proven = {task for name in changed.keys() - broken for task in changed[name]}
         waiting = [name for name, tasks in needs.items() if tasks and name not in changed]
-        for name in broken:
+        # One of the manual's limits: no rollout has broken a machine that a plain apply left dark.
+        for name in broken & (newly_broken | self.rule.broken_by.keys()):
             tasks = changed[name]
             self.rule.after_halt(checkout, playbook, name, tasks, tasks - proven, waiting)
         if not (tag or is_bad(playbook) or any(h.is_in(playbook) for h in self.rule.halts)):
@@ -320,3 +321,12 @@ def test_no_plain_apply_spreads_a_held_change_and_none_refuses_its_fix(team, see
     team.check(anyone())
     random.choice([team.rollout, team.plain_apply])(anyone())
     team.plain_apply(anyone())
+
+
+def test_a_page_that_was_shipped_between_two_halts_is_no_part_of_the_second(team):
+    for _ in range(2):
+        team.edit("setting", "darkens")
+        team.rollout("ci")
+        team.edit("page")
+        team.plain_apply("ci")
+    assert (team.refusals, team.broken()) == (2, NAMES[:1])
