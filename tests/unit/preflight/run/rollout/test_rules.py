@@ -19,7 +19,6 @@ from preflight.control import RunControl
 from preflight.errors import ModuleError, Reason, TargetOfflineError
 from preflight.events import (
     Change,
-    HealthChecked,
     RolloutChanged,
     RunFinished,
     RunStarted,
@@ -237,15 +236,16 @@ class Venue(RuleBasedStateMachine):
         self.has_command, self.wanted = has_command, dict.fromkeys(USERS, 1)
         self.machines = {n: Machine(is_dead=n in dead, has=dict(self.wanted)) for n in NAMES}
         self.bad, self.history, self.broken_by_halt = set(), [], set()
-        self.now, self.known, self.broken_at, self.passed_at = "000", set(), {}, {}
+        self.now, self.known, self.broken = "000", set(), set()
 
     def remembering(self, included):
-        """Return the machines that a forgotten job broke, unless a later one has gone on."""
-        latest = max((self.passed_at.get(name, "") for name in included), default="")
+        """Return the machines that a job broke. Another machine's later pass does not count.
+
+        Going on without them takes the entries of a halt, which tests/e2e/rollouts/ covers.
+        """
         return {
             name
-            for name, at in self.broken_at.items()
-            if at >= latest and at not in self.known and name in included
+            for name in self.broken & included
             if self.is_dark(name) and (self.lacks(name) or self.has_command)
         }
 
@@ -273,14 +273,11 @@ class Venue(RuleBasedStateMachine):
         self.now = f"{int(self.now) + 1:03}"
         job = Job(self, **options)
         self.known.add(self.now)
-        called = {name for each in job.recorder.of(WaveChanged) for name in each.targets}
         for name in job.included:
             if not self.is_dark(name):
-                self.broken_at.pop(name, None)
-                if name in called and job.recorder.of(HealthChecked, target=name, phase="after"):
-                    self.passed_at[name] = self.now
+                self.broken.discard(name)
             elif name not in job.dark:
-                self.broken_at[name] = self.now
+                self.broken.add(name)
         assert self.broken_by_halt <= job.resumed, "rule 5"
         if any(self.is_dark(name) for key, name in job.first.items() if key not in job.in_use):
             assert job.is_halted, "rule 4"
