@@ -21,6 +21,9 @@ jobs:
       options: --privileged --init # the tests create namespaces
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # some tests run earlier releases
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -219,6 +219,20 @@ def test_status_of_a_launcher_of_release_0_7_is_read(pwsh, tmp_path):
     assert after_a_change.startswith("show has been running")
 
 
+def test_status_of_a_launcher_of_release_0_8_is_read(pwsh, tmp_path):
+    """Commit 76811d0 wrote it in Wine. The app crashed before a change, and again at 2286 s."""
+    script = tmp_path / "preflight-app.ps1"
+    clock = "function Get-Clock {"
+    script.write_text(script.read_text().replace(clock, f"{clock} return 2387"))
+    app = add_app(tmp_path / "show")
+    write_tree(tmp_path, {"changed": b"first-apply"})
+    with launcher(app, ""):
+        shutil.copy(STORED / "app_status_76811d0/status", app / "log")
+        (row,) = json.loads(pwsh("app status --json"))
+    assert (row["state"], row["uptime_s"], row["last_crash_s_ago"]) == ("unhealthy", 100, 101)
+    assert (row["crashes"], row["forgiven_crashes"]) == (1, 1)
+
+
 def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
     now = int(time.monotonic())
     up = {"format": 2, "token": "old", "phase": "running", "started": now - 100}

@@ -17,7 +17,14 @@ from preflight.bundles.reader import BundleReader
 from tests.support.command import preflight
 
 BUNDLE = Path(__file__).with_name("format-3.zip")
-WITH_ROLES = Path(__file__).parents[1] / "stored/roles_0c8820c/format-6.zip"
+WITH_ROLES = [
+    Path(__file__).parents[1] / "stored" / name
+    for name in (
+        "roles_0c8820c/format-6.zip",
+        "roles_76811d0/format-7.zip",
+        "exhibit_76811d0/format-7.zip",
+    )
+]
 
 
 def leaves(value, path=()):
@@ -27,7 +34,7 @@ def leaves(value, path=()):
     return {leaf for key, child in pairs for leaf in leaves(child, (*path, key))}
 
 
-@pytest.mark.parametrize("path", [BUNDLE, WITH_ROLES], ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", [BUNDLE, *WITH_ROLES], ids=lambda path: path.stem)
 def test_every_stored_field_is_still_read(path):
     with BundleReader(path) as bundle:
         stored = bundle.read("plan.json")

@@ -896,12 +896,15 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     assert exhibit.status("off")["state"] == "stopped"
 
 
-def test_launcher_of_release_0_7_keeps_its_app_and_is_replaced_at_a_restart(exhibit):
+@pytest.mark.parametrize(("release", "separators"), [("0c8820c", 4), ("76811d0", 5)])
+def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
+    exhibit, release, separators
+):
     exhibit.sign_out()
     exhibit.build("1", start=b"#!/bin/sh" + APP)
     exhibit.deploy()
     launcher = exhibit.folder / "local-bin/preflight-app"
-    shutil.copyfile(STORED / "launcher_0c8820c/preflight-app.sh", launcher)
+    shutil.copyfile(STORED / f"launcher_{release}/preflight-app.sh", launcher)
     exhibit.sign_in()
     running = exhibit.has_run("1")
     status_file = exhibit.home / ".local/state/preflight/show.status"
@@ -911,7 +914,7 @@ def test_launcher_of_release_0_7_keeps_its_app_and_is_replaced_at_a_restart(exhi
     exhibit.shorten(HEALTHY_S=0)
     exhibit.wait_for_status("healthy", 0)
     assert (exhibit.running(), exhibit.status()["forgiven_crashes"]) == ([running], 0)
-    assert status_file.read_text().splitlines()[0].count("|") == 4
+    assert status_file.read_text().splitlines()[0].count("|") == separators
 
     exhibit.control("restart", "show")
     exhibit.has_run("1 1")

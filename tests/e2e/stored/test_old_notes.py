@@ -1,6 +1,6 @@
-"""The records and the notes of two unfinished applies of release 0.7.0 still guide the next one.
+"""The records and the notes of two unfinished applies of 0.7.0 or 0.8.0 still guide the next one.
 
-Commit 0c8820c wrote ``records`` (its ``.preflight``) and ``notes`` in a copy of ``project``. Only
+Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths of the project, the home and the program were replaced. Never regenerate them.
 
 - The run ``failed`` of ``restart.yml`` changed a, and failed before its handler.
@@ -17,60 +17,65 @@ import pytest
 from tests.support.folders import write_tree
 from tests.support.site import Site
 
-STORED = Path(__file__).with_name("rollout_0c8820c")
+PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
+
+
+@pytest.fixture(params=["0c8820c", "76811d0"])
+def stored(request):
+    return Path(__file__).with_name(f"rollout_{request.param}")
 
 
 @pytest.fixture
 def site(tmp_path):
     site = Site(tmp_path)
-    shutil.copytree(STORED / "project", tmp_path, dirs_exist_ok=True)
+    shutil.copytree(PROJECT, tmp_path, dirs_exist_ok=True)
     write_tree(tmp_path, {"b": b"bad", "volume": b"5"})
     return site
 
 
-def restore(site, part):
+def restore(site, stored, part):
     """Give the site the ``records`` of the checkout, or the ``notes`` of its targets."""
     if part == "notes":
-        shutil.copytree(STORED / part, site.folder / NOTES)
+        shutil.copytree(stored / part, site.folder / NOTES)
         return
-    records = shutil.copytree(STORED / part, site.folder / ".preflight")
+    records = shutil.copytree(stored / part, site.folder / ".preflight")
     for file in records.glob("runs/*/*"):
         file.write_text(file.read_text().replace("FOLDER", str(site.folder)))
 
 
-def test_records_are_listed_and_replayed(site):
-    restore(site, "records")
+def test_records_are_listed_and_replayed(site, stored):
+    restore(site, stored, "records")
     listed = json.loads(site.run("runs", "--output", "json"))
     assert [(run["run"], run["exit"]) for run in listed] == [("halted", 1), ("failed", 1)]
     assert "halted  in wave 1: b is unhealthy" in site.run("replay", "halted", code=1)
 
 
-def test_failed_run_is_retried_from_the_task_that_failed(site):
-    restore(site, "records")
+def test_failed_run_is_retried_from_the_task_that_failed(site, stored):
+    restore(site, stored, "records")
     write_tree(site.folder, {"mended": b"", "volume": b"edited since"})
     site.run("retry", "failed")
     assert (site.read("volume"), site.read("restarted")) == ("edited since", "")
 
 
 @pytest.mark.parametrize("part", ["records", "notes"])
-def test_due_handler_runs(site, part):
-    restore(site, part)
+def test_due_handler_runs(site, stored, part):
+    restore(site, stored, part)
     site.write("mended", "")
     site.run("apply", "restart.yml")
     assert site.read("restarted") == ""
 
 
 @pytest.mark.parametrize("part", ["records", "notes"])
-def test_fix_goes_to_the_broken_target_first(site, part):
-    restore(site, part)
+def test_fix_goes_to_the_broken_target_first(site, stored, part):
+    restore(site, stored, part)
     site.edit("site.yml", "content: bad", "content: good")
     assert "wave 1 starts: b\n" in site.apply()
     assert [site.read(name) for name in "abc"] == ["good"] * 3
 
 
-def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site):
-    restore(site, "notes")
+def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site, stored):
+    restore(site, stored, "notes")
     site.write("preflight.yml", site.read("preflight.yml") + "warnings: {rollout_stopped: error}\n")
     site.edit("site.yml", "rollout:", "# rollout:")
     site.apply("-t", "b,c", code=1)
@@ -80,8 +85,8 @@ def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site):
     assert site.read("c") == "good"
 
 
-def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site):
-    restore(site, "notes")
+def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site, stored):
+    restore(site, stored, "notes")
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         off = f"b, transport: ssh, address: 127.0.0.1, port: {closed.getsockname()[1]}"

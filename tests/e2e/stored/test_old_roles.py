@@ -1,10 +1,10 @@
-"""What release 0.7.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 and 0.8.0 stored for a playbook with two roles and a plugin still holds.
 
-Commit 0c8820c wrote these files in a copy of ``project``, as root and with KEY. Never regenerate
+Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
 
-- ``seen.json``, a review of version 7: ``check plays/site.yml --save seen.json``
-- ``format-6.zip``: ``stage plays/site.yml``
+- ``seen.json``, a review of version 7 or 8: ``check plays/site.yml --save seen.json``
+- ``format-6.zip`` or ``format-7.zip``: ``stage plays/site.yml``
 - ``state.json`` and ``targets/``: ``apply plays/site.yml --skip-tags late``
 
 The plugin opens its sources itself. They lie in a role's ``files/``, beside the playbook and in the
@@ -22,7 +22,7 @@ import pytest
 from tests.support.folders import read_tree, write_tree
 from tests.support.site import Site
 
-STORED = Path(__file__).with_name("roles_0c8820c")
+PROJECT = Path(__file__).with_name("roles_0c8820c") / "project"
 KEY = "a fixed key for this test only.."
 PLAYBOOK = "plays/site.yml"
 APPLIED = {
@@ -50,20 +50,25 @@ EDITS = {
 as_root = pytest.mark.skipif(os.getuid() != 0, reason="the digests cover the login, which was root")
 
 
+@pytest.fixture(params=["0c8820c", "76811d0"])
+def stored(request):
+    return Path(__file__).with_name(f"roles_{request.param}")
+
+
 @pytest.fixture
-def site(tmp_path):
+def site(tmp_path, stored):
     site = Site(tmp_path)
-    shutil.copytree(STORED / "project", tmp_path, dirs_exist_ok=True)
-    shutil.copy(STORED / "seen.json", tmp_path)
+    shutil.copytree(PROJECT, tmp_path, dirs_exist_ok=True)
+    shutil.copy(stored / "seen.json", tmp_path)
     site.write(".preflight/state/key", KEY)
     return site
 
 
 @pytest.fixture
-def applied(site):
+def applied(site, stored):
     """The site after the stored apply, which left its handler due."""
-    site.write(".preflight/state/here/plays%2Fsite.yml.json", (STORED / "state.json").read_text())
-    shutil.copytree(STORED / "targets", site.folder / ".preflight/targets")
+    site.write(".preflight/state/here/plays%2Fsite.yml.json", (stored / "state.json").read_text())
+    shutil.copytree(stored / "targets", site.folder / ".preflight/targets")
     write_tree(site.folder / "out", APPLIED)
     return site
 
@@ -118,7 +123,7 @@ def test_status_keeps_the_stored_results_until_an_edit(applied):
 @pytest.mark.skipif(
     (platform.system(), platform.machine()) != ("Linux", "x86_64"), reason="staged for linux/amd64"
 )
-def test_bundle_applies_without_its_project(tmp_path):
-    bundle = shutil.copy(STORED / "format-6.zip", tmp_path)
+def test_bundle_applies_without_its_project(tmp_path, stored):
+    bundle = shutil.copy(next(stored.glob("format-*.zip")), tmp_path)
     Site(tmp_path).run("apply", "--bundle", bundle, "-t", "here")
     assert read_tree(tmp_path / "out") == RESTARTED

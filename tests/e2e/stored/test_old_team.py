@@ -1,7 +1,7 @@
-"""What release 0.7.0 noted of two checkouts still keeps one from undoing the other's work.
+"""What 0.7.0 or 0.8.0 noted of two checkouts still keeps one from undoing the other's work.
 
-Commit 0c8820c wrote the targets' ``notes``, and anna's ``.preflight/synced``, in three applies from
-the second commit of ``project``. Never regenerate them, and do not edit the project.
+Each commit wrote the targets' ``notes``, and anna's ``.preflight/synced``, in three applies from
+the second commit of PROJECT. Never regenerate them, and do not edit the project.
 
 1. anna gave hall the films a.mp4 ("one") and b.mp4, and a website that Git ignores as a whole.
 2. anna gave lab another a.mp4 ("trial").
@@ -20,17 +20,20 @@ from tests.support.folders import read_tree, write_tree
 from tests.support.isolation import is_isolated
 from tests.support.site import Site
 
-STORED = Path(__file__).with_name("team_0c8820c")
+PROJECT = Path(__file__).with_name("team_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
-ANNAS_FOLDER = Path("/run/team-0c8820c/anna")
 FIRST_COMMIT_AT, SECOND_COMMIT_AT = 1_700_000_000, 1_700_086_400
 FILMS = {"a.mp4": b"two", "b.mp4": b"bee", "playlist": b"a.mp4\n"}
 WEBSITE = {"index.html": b"index", "old.js": b"old"}
 STRICT = "warnings: {newer_commit: error, older_version: error, others_files_deleted: error}\n"
 
 
+def annas_folder(stored):
+    return Path("/run", stored.name.replace("_", "-"), "anna")
+
+
 def file_name(part, path):
-    """Return the name that release 0.7.0 gives to the note or the memory of a folder on hall."""
+    """Return the name that both releases give to the note or the memory of a folder on hall."""
     key = str(path) if part == "notes" else ("hall", str(path))
     digest = hashlib.sha256(ascii(key).encode()).hexdigest()
     return f"folder-{digest[:16]}.json" if part == "notes" else f"{digest[:32]}.json"
@@ -39,8 +42,9 @@ def file_name(part, path):
 class Checkout(Site):
     """A clone at the first commit, without films. The target hall is as the applies left it."""
 
-    def __init__(self, folder):
-        self.folder = shutil.copytree(STORED / "project", folder)
+    def __init__(self, folder, stored):
+        self.stored = stored
+        self.folder = shutil.copytree(PROJECT, folder)
         self.write(".gitignore", "*.mp4\n/dist/\n/machines\n")
         self.git("init", "-b", "main")
         self.git("add", ".")
@@ -52,9 +56,9 @@ class Checkout(Site):
 
     def restore(self, part, folder):
         """Copy stored files, and give those about hall's folders the names for today's paths."""
-        copy = shutil.copytree(STORED / part, self.folder / folder)
+        copy = shutil.copytree(self.stored / part, self.folder / folder)
         for path in (self.films, self.website):
-            old = file_name(part, ANNAS_FOLDER.parent / path.relative_to(self.folder))
+            old = file_name(part, annas_folder(self.stored).parent / path.relative_to(self.folder))
             (copy / old).rename(copy / file_name(part, path.resolve()))
 
     def git(self, *args, **variables):
@@ -77,15 +81,20 @@ class Checkout(Site):
         return self.apply("-t", "hall", "--tags", tag, code=code)
 
 
+@pytest.fixture(params=["0c8820c", "76811d0"])
+def stored(request):
+    return Path(__file__).with_name(f"team_{request.param}")
+
+
 @pytest.fixture
-def clone(tmp_path):
-    clone = Checkout(tmp_path / "clone")
+def clone(tmp_path, stored):
+    clone = Checkout(tmp_path / "clone", stored)
     clone.pull()
     return clone
 
 
-def test_change_note_stops_an_older_checkout_until_it_pulls(tmp_path):
-    clone = Checkout(tmp_path / "clone")
+def test_change_note_stops_an_older_checkout_until_it_pulls(tmp_path, stored):
+    clone = Checkout(tmp_path / "clone", stored)
     write_tree(clone.folder / "films", {"c.mp4": b"sea"})
     assert "bo has applied site.yml from commit 6d0503e" in clone.sync("films", code=1)
     clone.pull()
@@ -126,9 +135,9 @@ def test_dates_in_note_and_memory_no_longer_decide(clone):
 
 
 @pytest.mark.skipif(not is_isolated(), reason="a checkout's ID covers its path, which was in /run")
-def test_checkout_keeps_its_id_and_deletes_its_own_old_build(request):
-    anna = Checkout(ANNAS_FOLDER)
-    request.addfinalizer(lambda: shutil.rmtree(ANNAS_FOLDER.parent))
+def test_checkout_keeps_its_id_and_deletes_its_own_old_build(request, stored):
+    anna = Checkout(annas_folder(stored), stored)
+    request.addfinalizer(lambda: shutil.rmtree(anna.folder.parent))
     anna.pull()
     anna.restore_memory()
     anna.write("dist/index.html", "new")

@@ -1,0 +1,2 @@
+tasks:
+  - {name: Films, sync: {src: films, dest: /proc/self/cwd/player, delete: true, backup: true}}

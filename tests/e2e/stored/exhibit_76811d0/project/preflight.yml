@@ -1,0 +1,4 @@
+project: museum
+inventory:
+  hosts:
+    - {name: here, transport: local, platform: {os: linux, arch: amd64}}

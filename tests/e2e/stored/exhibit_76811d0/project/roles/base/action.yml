@@ -1,0 +1,2 @@
+tasks:
+  - {name: Logo, file: {src: logo.txt, dest: out/logo}}

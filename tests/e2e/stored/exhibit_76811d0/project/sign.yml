@@ -1,0 +1,3 @@
+tasks:
+  - uses: base
+  - uses: sign

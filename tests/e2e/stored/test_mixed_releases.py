@@ -1,0 +1,203 @@
+"""The real releases 0.7.0 and 0.8.0 take turns with today's code on the same targets.
+
+Each has a checkout of its own, so they learn of each other only through the targets' notes.
+"""
+
+import shutil
+import subprocess
+from functools import partial
+from itertools import permutations
+from pathlib import Path
+
+import pytest
+
+from tests.support.command import preflight
+from tests.support.folders import read_tree, write_tree
+from tests.support.releases import COMMITS, Release
+from tests.support.site import Site, sh
+
+TODAY = "today"
+VERSIONS = (*COMMITS, TODAY)
+PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
+LAST_COPY = {"old.mp4": b"no checkout has this film"}
+
+in_every_order = pytest.mark.parametrize("order", list(permutations(VERSIONS)), ids="-".join)
+
+
+class Computer(Site):
+    """A folder in which one release runs. All of them log in to the same account."""
+
+    def __init__(self, commands, parent, version, name="laptop"):
+        super().__init__(parent / f"{name}-{version}" / "museum")
+        self.version, self._command = version, commands[version]
+        (self.folder / "home").symlink_to(parent / "home")
+
+    def run(self, *args, code=0):
+        outcome = self._command(self.folder, *args)
+        assert outcome.code == code, f"{self.version}: {outcome.out}{outcome.err}"
+        return outcome.out + outcome.err
+
+    def with_films(self, player, *films, ignore="*.mp4"):
+        subprocess.run(["git", "init", "-q", "--template=", self.folder], check=True)
+        self.write(".gitignore", ignore)
+        write_tree(self.folder / "films", dict.fromkeys(("playlist", *films), b"content"))
+        sync = {"src": "films", "dest": str(player), "delete": True}
+        self.playbook({"name": "Films", "sync": sync})
+        return self
+
+    def set_error(self, warning):
+        self.edit("preflight.yml", '{"inventory"', f'{{warnings: {{{warning}: error}}, "inventory"')
+
+    def stage(self, playbook="site.yml"):
+        self.run("stage", playbook)
+        (bundle,) = self.folder.glob("dist/bundles/*.zip")
+        return bundle
+
+    def apply_bundle(self, bundle, code=0):
+        copy = shutil.copy(bundle, self.folder)
+        return self.run("apply", "--bundle", copy, "-t", "here", code=code)
+
+
+@pytest.fixture(scope="module")
+def commands(tmp_path_factory):
+    earlier = {each: Release(each, tmp_path_factory.mktemp("release")) for each in COMMITS}
+    return {TODAY: preflight} | {each: release.preflight for each, release in earlier.items()}
+
+
+@pytest.fixture
+def computer(commands, tmp_path):
+    (tmp_path / "home").mkdir()
+    return partial(Computer, commands, tmp_path)
+
+
+@pytest.fixture
+def player(tmp_path):
+    (tmp_path / "player").mkdir()
+    return tmp_path / "player"
+
+
+def films_on(player):
+    return {film.stem for film in player.glob("*.mp4")}
+
+
+@in_every_order
+def test_each_laptop_deletes_only_its_own_film(computer, player, order):
+    write_tree(player, LAST_COPY)
+    laptops = [computer(each).with_films(player, f"{each}.mp4") for each in order]
+    for laptop in laptops:
+        laptop.apply()
+    expected = {"old", *VERSIONS}
+    assert films_on(player) == expected
+    for laptop in laptops:
+        (laptop.folder / f"films/{laptop.version}.mp4").unlink()
+        laptop.apply()
+        expected.remove(laptop.version)
+        assert films_on(player) == expected
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_stick_deletes_no_film_after_an_apply_of_today(computer, player, version):
+    write_tree(player, LAST_COPY)
+    bundle = computer(version, "office").with_films(player, "stick.mp4").stage()
+    stick, today = computer(version, "stick"), computer(TODAY).with_films(player, "today.mp4")
+    today.apply()
+    stick.apply_bundle(bundle)
+    assert films_on(player) == {"old", "today", "stick"}
+    for each in COMMITS:
+        computer(each).with_films(player, f"{each}.mp4").apply()
+        assert "tasks 1 ok" in today.apply()
+        stick.apply_bundle(bundle)
+    assert films_on(player) == {"old", "stick", *VERSIONS}
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_film_of_a_wholly_ignored_folder_keeps_its_owner(computer, player, version):
+    owner = computer(version, "owner").with_films(player, "own.mp4", ignore="/films/")
+    owner.apply()
+    computer(TODAY).with_films(player, "today.mp4").apply()
+    colleague = computer(version, "colleague").with_films(player, "other.mp4", ignore="/films/")
+    colleague.set_error("others_files_deleted")
+    colleague.apply()
+    assert films_on(player) == {"own", "today", "other"}
+    owner.set_error("others_files_deleted")
+    (owner.folder / "films/own.mp4").unlink()
+    owner.apply()
+    assert films_on(player) == {"today", "other"}
+
+
+@in_every_order
+def test_due_restart_runs_once(computer, player, order):
+    first, second, third = laptops = [computer(each) for each in order]
+    for laptop in laptops:
+        laptop.playbook(
+            {"name": "Volume", "file": {"dest": f"{player}/volume", "content": "5"}},
+            {"name": "Gate", "read_only": True, **sh(f"test -e {player}/mended")},
+            {"name": "Restart", "on_change": ["Volume"], **sh(f"echo once >>{player}/restarts")},
+        )
+    first.apply(code=1)
+    (player / "mended").touch()
+    for laptop in second, third, first:
+        laptop.apply()
+        assert (player / "restarts").read_text() == "once\n"
+
+
+@in_every_order
+def test_halt_spares_the_other_machines_until_the_fix(computer, player, order):
+    first, second, third = laptops = [computer(each) for each in order]
+    setting = f"{player}/{{{{ target.name }}}}"
+    for laptop in laptops:
+        laptop.targets("a", "b", "c")
+        laptop.playbook(
+            {"name": "Write", "file": {"dest": setting, "content": "bad"}},
+            targets=["all"],
+            rollout={"waves": 1},
+            health=[{"name": "Look", **sh(f"! grep -qs bad {setting}")}],
+        )
+    first.apply("-t", "b,c", code=1)
+    second.apply(code=1)
+    assert read_tree(player) == {"b": b"bad"}
+    for laptop in laptops:
+        laptop.edit("site.yml", '"bad"', '"good"')
+    assert "wave 1 starts: b\n" in third.apply()
+    assert read_tree(player) == dict.fromkeys("abc", b"good")
+    first.apply()
+
+
+def stage_slides(office, playbook, dest):
+    """Stage a plugin that opens one source beside the playbook, and one in the project."""
+    shutil.copytree(PLUGIN, office.folder / "plugins")
+    office.playbook(
+        *(
+            {"name": name, "module": "slide", "params": {"source": path, "dest": f"{dest}/{name}"}}
+            for name, path in {"slide": "slide.txt", "intro": "media/intro.txt"}.items()
+        )
+    )
+    office.write(playbook, office.read("site.yml")).with_name("slide.txt").write_text("slide")
+    office.write("media/intro.txt", "intro")
+    return office.stage(playbook)
+
+
+@pytest.mark.parametrize("playbook", ["site.yml", "plays/site.yml"])
+@pytest.mark.parametrize("version", COMMITS)
+def test_old_bundle_with_a_plugin_installs_what_it_did(computer, player, version, playbook):
+    bundle = stage_slides(computer(version), playbook, player)
+    computer(TODAY, "stick").apply_bundle(bundle)
+    assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
+    assert "tasks 2 ok" in computer(version, "stick").apply_bundle(bundle)
+
+
+def test_new_bundle_with_a_plugin_serves_every_release(computer, player):
+    bundle = stage_slides(computer(TODAY), "site.yml", player)
+    for version in VERSIONS:
+        write_tree(player, {"slide": b"", "intro": b""})
+        computer(version, "stick").apply_bundle(bundle)
+        assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
+
+
+def test_new_bundle_that_0_7_would_misread_is_refused_by_it(computer, player):
+    bundle = stage_slides(computer(TODAY), "plays/site.yml", player)
+    assert "format" in computer("0.7.0", "stick").apply_bundle(bundle, code=2)
+    assert read_tree(player) == {}
+    computer("0.8.0", "stick").apply_bundle(bundle)
+    assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
+    assert "tasks 2 ok" in computer(TODAY, "stick").apply_bundle(bundle)

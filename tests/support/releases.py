@@ -1,0 +1,48 @@
+"""Earlier releases, taken from the Git history, and run with today's Python and dependencies."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.command import Outcome, environment
+from tests.support.preloaded import ROOT
+from tests.support.waiting import TIMEOUT_S
+
+COMMITS = {"0.7.0": "0c8820c", "0.8.0": "76811d0"}
+_MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
+
+
+class Release:
+    """Unpacks a release into ``root``. Without the history, the test is skipped, or fails in CI."""
+
+    def __init__(self, version: str, root: Path) -> None:
+        command = ["git", "archive", COMMITS[version], "core", "plugins", "preflight_tui"]
+        archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
+        if archive.returncode:
+            reason = f"release {version} needs a clone with its history: {archive.stderr.decode()}"
+            if os.environ.get("PREFLIGHT_REQUIRE_LABS"):
+                pytest.fail(reason, pytrace=False)
+            pytest.skip(reason)
+        subprocess.run(["tar", "-x"], cwd=root, input=archive.stdout, check=True)
+        self._path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
+        assert self.preflight(root, "--version").out.strip() == version
+
+    def preflight(self, folder: Path, *args: str) -> Outcome:
+        """Run the release's command in ``folder``."""
+        done = subprocess.run(
+            [sys.executable, "-c", _MAIN, *args],
+            cwd=folder,
+            env=environment(folder, PYTHONPATH=self._path, PYTHONWARNINGS="ignore"),
+            input="",
+            capture_output=True,
+            text=True,
+            timeout=5 * TIMEOUT_S,
+            check=False,
+        )
+        assert "Traceback" not in done.stderr, done.stderr
+        return Outcome(done.returncode, done.stdout, done.stderr)
