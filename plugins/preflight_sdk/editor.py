@@ -88,7 +88,7 @@ class FileEditor:
 
 def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[str]]:
     """Return the dataclass of the plugin's params, and the names of those that ``edit`` takes."""
-    from dataclasses import field, make_dataclass
+    from dataclasses import Field, field, make_dataclass
     from inspect import signature
 
     def with_default(value: object, **metadata: str) -> object:
@@ -103,6 +103,8 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
         metadata = {"format": "text"} if is_value else {}
         if argument.default is argument.empty:
             fields.setdefault(argument.name, (kind, field(metadata=metadata)))
+        elif type(argument.default) is Field:
+            fields[argument.name] = kind, argument.default
         else:
             fields[argument.name] = kind, with_default(argument.default, **metadata)
     for name in (*_PERMISSIONS, "show_diff"):

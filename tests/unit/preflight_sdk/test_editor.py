@@ -1,5 +1,6 @@
 """A plugin from one function of a file's text."""
 
+import dataclasses
 import json
 from configparser import ConfigParser
 from traceback import format_exception
@@ -107,3 +108,14 @@ def test_error_leaves_the_file_alone(content, function, args, error):
     assert error in plugin.check(args).error
     assert error in plugin.apply(args).error
     assert plugin.target.files == {"/f": content}
+
+
+def test_an_argument_can_declare_a_path_on_the_controller():
+    declared = dataclasses.field(metadata={"format": "controller-path"})
+
+    def playlist(text, films: str = declared):
+        return text
+
+    fields = {f.name: f for f in dataclasses.fields(FileEditor(playlist, version="1").params)}
+    assert fields["films"].metadata == {"format": "controller-path"}
+    assert fields["films"].default_factory is dataclasses.MISSING
