@@ -34,11 +34,15 @@ def halt_lines(halts: Iterable[HaltNotice]) -> list[str]:
     """Describe each halt once, with the tasks that it concerns on any machine."""
     merged: dict[tuple[str, str], HaltNotice] = {}
     for halt in _by_relevance(halts):
-        key = halt.broke, halt.applied.run_id
+        key = _key(halt)
         first = merged.setdefault(key, halt)
         if first.kind == halt.kind:
             merged[key] = replace(first, tasks=first.tasks | halt.tasks)
     return [*dict.fromkeys(one_line(describe_halt(halt)) for halt in merged.values())]
+
+
+def _key(halt: HaltNotice) -> tuple[str, str]:
+    return halt.broke, halt.applied.run_id
 
 
 def _by_relevance(halts: Iterable[HaltNotice]) -> list[HaltNotice]:
@@ -55,6 +59,7 @@ class OpenHalts:
         self.has_refused = False
         """Whether a plain apply was refused a held change, as its retry would be."""
         self._stopped_at: set[str] = set()
+        self._offline: set[str] = set()
         self._old = OldHalts()
 
     def __call__(self, event: Event) -> None:
@@ -63,8 +68,11 @@ class OpenHalts:
             self._has_waves = bool(event.rollout or event.rollout_of_apply)
             self._is_apply = event.mode == "apply"
             self._is_rollout = event.rollout is not None
-        elif isinstance(event, TargetFinished) and event.halts:
-            self._by_target[event.target] = event.halts
+        elif isinstance(event, TargetFinished):
+            if event.halts:
+                self._by_target[event.target] = event.halts
+            if event.status == "unreachable":
+                self._offline.add(event.target)
             # A rollout may have repaired the machine since the others were checked.
             still_open = (h for h in event.halts if h.kind == "broken" or not self._is_rollout)
             self._stopped_at.update(halt.broke for halt in still_open)
@@ -74,12 +82,16 @@ class OpenHalts:
 
     @property
     def stopped_at(self) -> list[str]:
-        return sorted(self._stopped_at) or self._old.stopped_at
+        """An edited change keeps no halt open: its entry outlasts the repair."""
+        if notices := self.notices:
+            return sorted({halt.broke for halt in notices if halt.kind != "edited"})
+        return self._old.stopped_at
 
     @property
     def notices(self) -> list[HaltNotice]:
         halts = (halt for target in sorted(self._by_target) for halt in self._by_target[target])
-        return [halt for halt in halts if halt.broke in self._stopped_at]
+        unrepaired = self._stopped_at | self._offline
+        return [halt for halt in halts if halt.broke in unrepaired]
 
     @property
     def broken_by_held_change(self) -> set[str]:
@@ -89,7 +101,15 @@ class OpenHalts:
         return {halt.broke for halt in self.notices if halt.kind == "held"}
 
     def lines(self) -> list[str]:
-        return halt_lines(self.notices)
+        """Say "not held" only of a change whose machine is still broken, and if nothing is held."""
+        notices = self.notices
+        may_hold = self._is_rollout or any(halt.kind == "held" for halt in notices)
+        broken = {_key(halt) for halt in notices if halt.kind == "broken"}
+        return halt_lines(
+            halt
+            for halt in notices
+            if halt.kind != "edited" or (_key(halt) in broken and not may_hold)
+        )
 
     def rollout(self, recorded: RolloutOptions | None = None) -> RolloutOptions:
         """Return the flags for the next apply. Those ``recorded`` here count if none are noted."""
@@ -97,6 +117,7 @@ class OpenHalts:
             return RolloutOptions()
         if (noted := noted_rollout(self.notices)) is not None:
             return noted
-        if recorded and recorded != RolloutOptions() and (self.stopped_at or self._has_warned):
+        has_halt = self.notices or self.stopped_at or self._has_warned
+        if recorded and recorded != RolloutOptions() and has_halt:
             return recorded
         return ONE_FIRST if self._has_warned else RolloutOptions()

@@ -8,7 +8,7 @@ from preflight_tui.console.app import ConsoleApp
 from tests.support.halted_site import FLAGS, halted_site
 from tests.tui.harness import open_app
 
-HELD = "held: Player, which broke a"
+HELD = "held: Player, which halted at a"
 
 
 @pytest.mark.parametrize("has_record", [False, True])

@@ -8,17 +8,19 @@ from preflight.system.listing import first_few
 _MAX_TASKS = 3
 _COMMIT_CHARS = 7
 _SENTENCES = {
-    "held": "held: {tasks}, which broke {machine}",
+    "held": "held: {tasks}, which halted at {machine}",
     "edited": "not held: the change with {tasks} was edited since it broke {machine}",
-    "broken": "a rollout broke {machine} with {tasks}",
+    "broken": "a rollout broke {machine}{with_tasks}",
     "unproven": "a rollout ended before it had proved {tasks} on {machine}",
 }
 
 
 def describe_halt(halt: HaltNotice) -> str:
-    """Name the tasks, the machine that they broke, and who applied them. It is not sanitized."""
-    tasks = first_few([*dict.fromkeys(halt.tasks.values())], _MAX_TASKS) or "its change"
-    text = _SENTENCES[halt.kind].format(tasks=tasks, machine=halt.broke)
+    """Name the tasks, where their rollout stopped, and who ran it. It is not sanitized."""
+    tasks = first_few([*dict.fromkeys(halt.tasks.values())], _MAX_TASKS)
+    text = _SENTENCES[halt.kind].format(
+        tasks=tasks or "its change", with_tasks=tasks and f" with {tasks}", machine=halt.broke
+    )
     applied = halt.applied
     origin = [f"applied by {applied.user}"] if applied.user else []
     if applied.commit:

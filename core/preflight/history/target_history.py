@@ -390,6 +390,8 @@ class _Summary:
         is_plain = reader.started.rollout is None
         is_through = event.status == "ok" or (is_plain and event.reason in _ABOUT_HEALTH)
         earlier = halts.pop(playbook, [])
+        if is_through:  # a target says that it is broken whatever the tags
+            earlier = [each for each in earlier if each.kind != "broken"]
         if is_through and not (attempt and attempt.has_tags):
             earlier = []
         elif event.counts.changed:  # that may be an edit of another task of the held change

@@ -154,6 +154,8 @@ class NoteKeeper:
         note, recorded = self._note, self._settings.recorded_stops.get(self._name)
         if note.broken_at:
             run, tasks = Run(note.broken_by, note.broken_at), self.earlier_rollouts.breaking_tasks
+            if note.runs[-1:] != (run,):  # the note has only the last run of each task
+                tasks = frozenset[str]()
             return Stop(run=run, origin=note.broken_origin, tasks=tasks, is_broken=True)
         if recorded is None or self._has_changed or self._has_apply_since_halt():
             return None

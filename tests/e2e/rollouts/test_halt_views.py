@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import socket
 
 import pytest
 
@@ -136,3 +137,33 @@ def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(
     output = site.apply("--tags", "page", *FLAGS, code=1)
     assert "wave 1 starts: b" in output
     assert "Still unhealthy since an earlier rollout: a" in output
+
+
+def test_a_later_page_is_not_said_to_have_broken_the_machine(site):
+    site.edit("site.yml", "home", "news")
+    site.apply(code=1)
+    assert "a rollout broke a (applied by" in site.run("status")
+
+
+def test_a_wrong_fix_that_halts_is_not_called_not_held(site):
+    site.edit("site.yml", "volume=bad", "volume=bad2")
+    assert "not held" not in site.apply(*FLAGS, code=1)
+
+
+def test_a_run_with_tags_shows_that_the_machine_is_repaired(site):
+    site.run("check", "site.yml", code=1)
+    site.write("false-alarm", "")
+    site.apply("--tags", "page")
+    assert status(site)["a"]["halts"] == []
+
+
+def test_with_the_broken_machine_off_a_later_page_does_not_hide_the_held_change(site):
+    site.edit("site.yml", "home", "news")
+    site.apply(*FLAGS, code=1)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        off = f'"a", "transport": "ssh", "address": "127.0.0.1", "port": {closed.getsockname()[1]}'
+        site.edit("preflight.yml", '"a", "transport": "local"', off)
+        output = site.apply(*FLAGS, code=1)
+    assert "a failed after the change 'Page', 'Player', and cannot" in output
+    assert HELD in output

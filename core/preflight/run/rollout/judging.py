@@ -98,13 +98,15 @@ class Judge:
         return ""
 
     def describe_held(self, held: Held, changes: Iterable[TaskChange]) -> str:
-        """Say why the first of the ``changes`` that is held goes no further, and how to go on."""
-        change = next(each for each in changes if each.task in held)
-        holders = held[change.task]
+        """Say why the ``changes`` that the same targets hold go no further, and how to go on."""
+        blocked = [each for each in changes if each.task in held]
+        holders = held[blocked[0].task]
+        quoted = (repr(each.name) for each in blocked if held[each.task] == holders)
+        tasks = first_few([*dict.fromkeys(quoted)], _MAX_LISTED)
         names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
-        failed = f"{names} failed after the change {change.name!r}"
+        failed = f"{names} failed after the change {tasks}"
         if any(member.has_reported for member in holders):
-            reason = f"only unhealthy targets have the change {change.name!r}: {names}"
+            reason = f"only unhealthy targets have the change {tasks}: {names}"
         elif any(member.status in ("failed", "refused") for member in holders):
             # It answers, and may have been repaired by a revert that this checkout lacks.
             return f"{failed}, and an error kept this run from checking it: fix that error first"

@@ -22,10 +22,10 @@ def rollout_markdown(results: Results, end: RunFinished) -> str:
     ]
     if halts.stopped_at:
         paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(halts.stopped_at))}")
-    if halts.notices:
-        paragraphs.append(escape("; ".join(halts.lines())[:_MAX_REASON_CHARS]))
-        if flags := " ".join(rollout_flags(halts.rollout())):
-            paragraphs.append(f"Apply in waves, with {escape(flags)}")
+    if described := halts.lines():
+        paragraphs.append(escape("; ".join(described)[:_MAX_REASON_CHARS]))
+    if halts.notices and (flags := " ".join(rollout_flags(halts.rollout()))):
+        paragraphs.append(f"Apply in waves, with {escape(flags)}")
     if lines := waves.halt_lines():
         paragraphs.append(f"**The rollout halted** {escape(lines[0][:_MAX_REASON_CHARS])}")
     if waves.plan is not None and (step := next_step(results, end, None)):

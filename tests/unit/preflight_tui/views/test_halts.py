@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.events import Diagnostic, HaltNotice, LastChange
+from preflight.events import Counts, Diagnostic, HaltNotice, LastChange, TargetFinished
 from preflight.project.rollout import RolloutOptions
 from preflight_tui.views.halts import OpenHalts, halt_lines, noted_rollout
 
@@ -40,10 +40,27 @@ def test_one_halt_is_one_line_with_the_tasks_held_anywhere():
         for kind, name in [("broken", "Font"), ("held", "Page"), ("held", "Player")]
     ]
     assert halt_lines(halts) == [
-        "held: Page, Player, which broke a (applied by anna, commit 3f2a91c+edits)"
+        "held: Page, Player, which halted at a (applied by anna, commit 3f2a91c+edits)"
     ]
 
 
 def test_a_targets_note_cannot_control_the_terminal():
     (line,) = halt_lines([notice(applied=LastChange(user="\x1b[2J\nanna"))])
     assert line.isprintable()
+
+
+@pytest.mark.parametrize(
+    ("met", "expected"),
+    [
+        ("edited:old", []),
+        ("edited:old broken:new", ["a rollout broke a (applied by new)"]),
+        ("edited:old edited:new broken:new", ["not held: "]),
+        ("edited:old broken:old held:new", ["held: ", "a rollout broke"]),
+    ],
+)
+def test_not_held_is_said_neither_of_a_repaired_halt_nor_beside_held(met, expected):
+    halts, pairs = OpenHalts(), (each.split(":") for each in met.split())
+    notices = [notice(kind, applied=LastChange(run_id=run, user=run)) for kind, run in pairs]
+    halts(TargetFinished(target="b", status="ok", counts=Counts(), halts=notices))
+    assert all(line.startswith(start) for line, start in zip(halts.lines(), expected, strict=True))
+    assert bool(halts.stopped_at) == bool(expected)
