@@ -9,6 +9,7 @@ import time
 from collections.abc import Sequence
 
 from textual import events
+from textual.errors import NoWidget
 from textual.filter import LineFilter
 from textual.notifications import SeverityLevel
 
@@ -159,10 +160,24 @@ class BaseApp(AppAdapter):
         if isinstance(event, events.InputEvent) and not isinstance(event, events.MouseMove):
             self._input_at = self.monotonic()
             self.input_arrived()
+        if isinstance(event, events.MouseDown | events.MouseMove) and self._is_on_removed(event):
+            return
         if self.key_queue.admit(event):
             if isinstance(event, events.Key):
                 self._dismiss_toasts()
             await super().on_event(event)
+
+    def _is_on_removed(self, event: events.MouseEvent) -> bool:
+        """Whether the pointer is on a widget that is gone, but stays in the layout for a frame.
+
+        Textual fails when it starts a text selection there.
+        """
+        if not self.screen_stack:
+            return True
+        try:
+            return not self.get_widget_at(*event.screen_offset)[0].is_attached
+        except NoWidget:
+            return False
 
     def action_theme(self, name: str) -> None:
         """Switch the theme, also for later sessions."""

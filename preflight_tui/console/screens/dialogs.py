@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from typing import ClassVar, NamedTuple, TypeVar
 
 from textual import events
@@ -10,6 +11,7 @@ from textual.app import App, ComposeResult
 from textual.await_complete import AwaitComplete
 from textual.binding import BindingType
 from textual.containers import Horizontal, Vertical
+from textual.errors import NoWidget
 from textual.screen import ModalScreen
 from textual.widgets import Input, Label
 
@@ -60,8 +62,9 @@ class Dialog(Modal[_Result]):
 
     def on_click(self, event: events.Click) -> None:
         """Close the dialog if the click was outside it."""
-        if self.is_active and self.get_widget_at(*event.screen_offset)[0] is self:
-            self.action_close()
+        with suppress(NoWidget):  # the terminal has shrunk since
+            if self.is_active and self.get_widget_at(*event.screen_offset)[0] is self:
+                self.action_close()
 
 
 class Answer(NamedTuple):
