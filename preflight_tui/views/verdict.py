@@ -7,14 +7,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from preflight.status.answers import Configuration, condition_of, configuration_of
-from preflight_tui.views.fleet import CONDITION_LOOKS
+from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
+from preflight_tui.views.clock import parse_timestamp
+from preflight_tui.views.fleet import CONDITION_LOOKS, format_age
 
 if TYPE_CHECKING:
     from preflight.records.gallery import Screenshot
     from preflight.status.targets import TargetStatus
 
 PICTURE_WORDS = _BLANK, _BLOCKED, _NO_PICTURE = "blank", "blocked", "no picture"
+_FRESH_S = 60
 
 
 class Verdict(NamedTuple):
@@ -41,3 +43,23 @@ def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
     if configuration in (Configuration.RUNNING, Configuration.PAUSED):
         return Verdict(4, "◕", configuration.word, "muted")
     return Verdict(4, symbol, condition.word, style)
+
+
+def stale_since(status: TargetStatus, now: float) -> str:
+    """Return when a machine's health was found, or nothing if it is fresh or not shown."""
+    condition = condition_of(status)
+    times = [health.at for health in status.measured_verdicts if health.verdict == condition]
+    if condition is Condition.APP_DOWN and status.apps:
+        times = [status.apps.asked_at]
+    # One playbook can prove a machine unhealthy, but it takes all to prove it healthy.
+    at = max(times, default="") if condition.is_down else min(times, default="")
+    return at if at and now - parse_timestamp(at) >= _FRESH_S else ""
+
+
+def with_age(verdict: Verdict, status: TargetStatus, now: float) -> Verdict:
+    """Add the age to a mark that rests on stale health, which then no longer looks reassuring."""
+    word, at = condition_of(status).word, stale_since(status, now)
+    if not at or verdict.word not in (word, _BLOCKED, _NO_PICTURE):
+        return verdict
+    style = "muted" if verdict.style == "ok" else verdict.style
+    return verdict._replace(word=f"{word} {format_age(at, now)}", style=style)

@@ -6,6 +6,8 @@ that is in a run or has refused its login. A round logs in to a target once. It 
 apps, or runs the health checks of one playbook, in turn; these leave no record
 (:mod:`preflight.watch.refresh`). Where sudo has refused the stored password, a round only tests the
 connection.
+
+While the wall covers home, :class:`WallHealth` runs such rounds for the machines on its page.
 """
 
 from __future__ import annotations
@@ -14,8 +16,13 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import partial
+
+from textual.dom import DOMNode
 
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
+from preflight.status.answers import Condition, condition_of
+from preflight.status.targets import TargetStatus
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.health import due_checks, health_command
@@ -33,12 +40,12 @@ _REST_S = 30.0
 class _Commands(Jobs):
     """Runs the commands of the refreshes, with the passwords that were typed for the first."""
 
-    def __init__(self, home: Session) -> None:
+    def __init__(self, home: Session, typed: Mapping[str, str] | None = None) -> None:
         super().__init__(home.app, {})
         self.may_prompt = True
         self.sudo = home.jobs.sudo  # a machine gets the password that it has accepted
         self._console_jobs = home.jobs
-        self._typed: dict[str, str] = {}  # unlike ``answers``, it outlives a target's failure
+        self._typed = dict(typed or {})  # unlike ``answers``, it outlives a target's failure
 
     async def ask_secret(self, question: str) -> str | None:
         known = self._console_jobs.answers
@@ -50,6 +57,22 @@ class _Commands(Jobs):
         return self._typed.get(question)
 
 
+def _whose_turn(
+    checks: Mapping[str, Sequence[str]], turns: Counter[str], with_apps: Collection[str]
+) -> dict[str, list[str]]:
+    """Keep at most one playbook for each target. Those ``with_apps`` leave a last turn for them."""
+    choices: dict[str, list[str]] = {}
+    for path, among in checks.items():
+        for name in among:
+            choices.setdefault(name, []).append(path)
+    due: dict[str, list[str]] = {}
+    for name, paths in choices.items():
+        if (turn := turns[name] % (len(paths) + (name in with_apps))) < len(paths):
+            due.setdefault(paths[turn], []).append(name)
+    turns.update(choices.keys())
+    return due
+
+
 class Live:
     """The refreshes of one project. ``names`` are the targets that the operator has asked for."""
 
@@ -58,6 +81,8 @@ class Live:
         self.clock = time.monotonic
         self.visible: Callable[[], Collection[str]] = tuple
         """Returns the targets whose rows are on the screen. They are refreshed more often."""
+        self.passwords: dict[str, str] = {}
+        """What was typed for the last refresh, unless a target refused any of it."""
         self._home = home
         self._commands = _Commands(home)
         self._has_failed = False
@@ -105,6 +130,7 @@ class Live:
             no_login = any(status.contact == "no_login" for status in home.statuses(names))
             if result.code or no_login or outdated.intersection(names):
                 home.jobs.answers.clear()  # one of them may have been mistyped
+            self.passwords = dict(home.jobs.answers)
             if result.code:
                 home.jobs.show_failure("The machines were not refreshed", result)
                 return
@@ -124,7 +150,7 @@ class Live:
 
     def stop(self) -> None:
         """End the rounds, and forget the passwords."""
-        self.names = set()
+        self.names, self.passwords = set(), {}
         self._commands = _Commands(self._home)
         self._home.jobs.stop(_ROUNDS)
         self._make_rounds()
@@ -162,7 +188,7 @@ class Live:
         if without_root:  # they can still show that they answer
             await self._commands.run_command(["facts", *home.target_args(without_root)])
         others = [name for name in names if name not in without_root]
-        checks = self._whose_turn(await self._checks_for(self._commands, others))
+        checks = _whose_turn(await self._checks_for(self._commands, others), self._turns, others)
         checked = {name for among in checks.values() for name in among}
         result = await self._read_apps(self._commands, [n for n in others if n not in checked])
         if not result.code:
@@ -172,19 +198,6 @@ class Live:
             self.stop()
             self._has_failed = True
             home.redraw()
-
-    def _whose_turn(self, checks: Mapping[str, Sequence[str]]) -> dict[str, list[str]]:
-        """Keep at most one playbook for each target. The apps have the last turn."""
-        choices: dict[str, list[str]] = {}
-        for path, among in checks.items():
-            for name in among:
-                choices.setdefault(name, []).append(path)
-        due: dict[str, list[str]] = {}
-        for name, paths in choices.items():
-            if (turn := self._turns[name] % (len(paths) + 1)) < len(paths):
-                due.setdefault(paths[turn], []).append(name)
-        self._turns.update(choices.keys())
-        return due
 
     async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:
         """Return the targets of each playbook with health checks."""
@@ -210,3 +223,54 @@ class Live:
             if result.code == EXIT_CANCELLED or (result.code and _JOB in home.jobs.activities):
                 return result
         return ChildExit(0, "")
+
+
+class WallHealth:
+    """The rounds of health checks behind a wall. Closing the wall cancels them.
+
+    The wall shows no apps, so a machine is asked for them only while one is marked as down.
+    A command that fails is not reported: its verdicts grow old, and the wall shows their age.
+    """
+
+    def __init__(self, home: Session, wall: DOMNode, clock: Callable[[], float]) -> None:
+        self._home = home
+        self._wall = wall
+        self._clock = clock
+        self._tried_at: dict[str, float] = {}
+        self._turns: Counter[str] = Counter()
+        self._working = Rounds(_REST_S, self._tried_at)
+        self._failing = Rounds(_REST_S, self._tried_at)
+
+    def hurry(self) -> None:
+        """Make every machine due."""
+        self._tried_at.clear()
+
+    def tick(self, visible: Sequence[TargetStatus]) -> None:
+        """Start the rounds that are due, unless a job may be working on the same machines."""
+        if self._home.jobs.activities:
+            return
+        candidates: dict[Rounds, list[str]] = {self._working: [], self._failing: []}
+        busy = {*self._working.running, *self._failing.running}
+        for status in visible:
+            if status.reachable and not status.active_run and status.host.name not in busy:
+                is_failing = status.verdict == "unhealthy"
+                candidates[self._failing if is_failing else self._working].append(status.host.name)
+        for rounds, names in candidates.items():
+            if rounds.begin(names, names, self._clock()):
+                self._wall.run_worker(partial(self._round, rounds))
+
+    async def _round(self, rounds: Rounds) -> None:
+        home, names = self._home, rounds.running
+        before = home.statuses(names)
+        with_apps = [each.host.name for each in before if condition_of(each) is Condition.APP_DOWN]
+        checks = _whose_turn(await due_checks(home, names, or_first=True), self._turns, with_apps)
+        commands = _Commands(home, home.live.passwords | home.jobs.answers)
+        commands.may_prompt = False
+        for path, among in checks.items():
+            await commands.run_command([*health_command(home, path, among), "--for-home"])
+        if unchecked := sorted(set(with_apps).difference(*checks.values())):
+            await home.read_apps(unchecked, commands, asks_for_sudo=False)
+        await asyncio.shield(home.reload(force=False))  # the wall may close meanwhile
+        # A check that fails spends its time between retries, which says nothing about the line.
+        has_failure = any(status.verdict == "unhealthy" for status in before + home.statuses(names))
+        rounds.end(self._clock(), self._working.rest_s if has_failure else None)

@@ -59,6 +59,7 @@ class Refresher(Protocol):
     """What keeps the targets fresh: :class:`.live.Live`, which itself builds on the session."""
 
     names: set[str]
+    passwords: dict[str, str]
     visible: Callable[[], Collection[str]]
 
     def note(self) -> Item: ...

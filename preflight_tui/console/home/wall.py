@@ -1,7 +1,8 @@
 """The wall of thumbnails that shows what the targets display.
 
 The wall draws the project's gallery, whoever fills it. While it is the top screen, it also runs
-``preflight screenshot`` for the targets that :mod:`.wall_schedule` finds due.
+``preflight screenshot`` for the targets that :mod:`.wall_schedule` finds due, and keeps the
+health of the visible ones fresh.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from preflight.status.targets import TargetStatus
 from preflight_tui.console.external import open_on_desktop
 from preflight_tui.console.home import target_tools
 from preflight_tui.console.home.health import doubt_health
+from preflight_tui.console.home.live import WallHealth
 from preflight_tui.console.home.menu import open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_schedule import Rounds
@@ -33,11 +35,12 @@ from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import Item, Parts
 from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.verdict import PICTURE_WORDS, Verdict, verdict_of
+from preflight_tui.views.verdict import PICTURE_WORDS, Verdict, stale_since, verdict_of, with_age
 
 _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
+_LABEL_MARGIN = 7  # the corners of a frame, and the spaces around and between its labels
 _PIXELS_PER_COLUMN = 16
 _TICK_S = 1.0
 _REST_S, _FAILING_REST_S = 10.0, 30.0
@@ -46,6 +49,7 @@ _REST_S, _FAILING_REST_S = 10.0, 30.0
 class WallScreen(Dialog[None]):
     """Shows the screens a page at a time, problems first, and keeps them current."""
 
+    ALLOW_SELECT = False
     BINDINGS: ClassVar[list[BindingType]] = bindings("wall")
     DEFAULT_CSS = """
     WallScreen { background: $background; }
@@ -68,6 +72,9 @@ class WallScreen(Dialog[None]):
         # Machines that fail have their own rounds, so that their timeouts delay no other.
         self._working = Rounds(_REST_S, self._tried_at)
         self._failing = Rounds(_FAILING_REST_S, self._tried_at)
+        self._captured: set[str] = set()
+        self._health = WallHealth(home, self, lambda: self.clock())  # it is replaced
+        self._toggled_at = -math.inf
         self._is_paused = False
         self._laid_out: object = None
         self._drawing = asyncio.Lock()
@@ -100,7 +107,7 @@ class WallScreen(Dialog[None]):
         await self.tick()
 
     async def tick(self) -> None:
-        """Draw what is known, and start the captures that are due."""
+        """Draw what is known, and start the captures and health checks that are due."""
         if not self.is_active:
             return
         home = self._home
@@ -115,6 +122,7 @@ class WallScreen(Dialog[None]):
         self._order = sorted(self._targets, key=lambda name: self._verdicts[name].rank)
         if not self._is_paused:
             self._start_captures()
+            self._health.tick([self._targets[n] for n in self._page() if self._may_check(n)])
         await self._show()
 
     def _start_captures(self) -> None:
@@ -142,12 +150,19 @@ class WallScreen(Dialog[None]):
         shot = self._home.shots.get(status.host.name)
         return status.contact == "no_login" or bool(shot and shot.reason.startswith("sudo"))
 
+    def _may_check(self, name: str) -> bool:
+        """Whether a capture has got past the passwords and the antivirus, as the checks must."""
+        shot = self._home.shots.get(name)
+        is_refused = self._was_refused(self._targets[name]) or (shot and shot.is_blocked)
+        return name in self._captured and not is_refused
+
     async def _capture(self, rounds: Rounds) -> None:
         home = self._home
         home.jobs.sudo.outdated.difference_update(rounds.running)
         self._is_paused |= not await home.capture(rounds.running)
         if any(map(self._was_refused, home.statuses(rounds.running))):
             home.jobs.answers.clear()  # one of them may have been mistyped
+        self._captured.update(rounds.running)
         self._doubt_blank_screens(rounds.running)
         rounds.end(self.clock())
         self.call_later(self.tick)
@@ -161,9 +176,13 @@ class WallScreen(Dialog[None]):
 
     async def on_mouse_down(self, event: events.MouseDown) -> None:
         """Select a tile, or enlarge the selected one."""
+        if event.time - self._toggled_at < self.app.CLICK_CHAIN_TIME_THRESHOLD:
+            return  # the rest of a double click would undo its first half
         for name, tile in zip(self._page(), self.query(Tile), strict=False):
             if event.screen_offset in tile.region:
                 was_selected, self._chosen = name == self.selected, name
+                if was_selected:
+                    self._toggled_at = event.time
                 await (self.action_enlarge() if was_selected else self._show())
                 return
 
@@ -235,6 +254,8 @@ class WallScreen(Dialog[None]):
         self._is_paused = False
         for name in self._page() if self._enlarged else self._order:
             self._tried_at.pop(name, None)
+            self._captured.discard(name)
+        self._health.hurry()
         await self.tick()
 
     async def _move(self, across: int, down: int) -> None:
@@ -296,7 +317,10 @@ class WallScreen(Dialog[None]):
             path = self._home.gallery.image_path(name)
             await tile.show_file(path, width * _PIXELS_PER_COLUMN, self._part)
             age = fleet.picture_age(shot.taken_at, self._home.now())
-        tile.label(name, self._verdicts[name], age, width, selected=name == self.selected)
+        verdict = with_age(self._verdicts[name], self._targets[name], self._home.now())
+        if verdict != self._verdicts[name] and len(verdict.word + age) > width - _LABEL_MARGIN:
+            age = ""
+        tile.label(name, verdict, age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:
         place = f"{self._order.index(self.selected) + 1}/{len(self._order)}"
@@ -307,7 +331,9 @@ class WallScreen(Dialog[None]):
             title.append(Item([("playbooks ", "muted"), *failed[0].parts], 1))
         words = Counter(verdict.word for verdict in self._verdicts.values())
         title += [Item([(f"{words[w]} {w}", "warning")], 2) for w in PICTURE_WORDS if words[w]]
-        notes = [Item([("capturing…", "checking") if self._busy else ("live", "muted")])]
+        is_stale = any(stale_since(self._targets[name], self._home.now()) for name in self._page())
+        live = "pictures live" if is_stale else "live"
+        notes = [Item([("capturing…", "checking") if self._busy else (live, "muted")])]
         if jobs := self._home.jobs.activities.values():
             notes = [Item([(f"◔ {text}…", "checking")]) for text in jobs]
         elif self._is_paused:
@@ -327,6 +353,8 @@ class WallScreen(Dialog[None]):
         is_new_blank = shot and shot.flat_colour and shot.flat_colour not in facts[0]
         if shot and (shot.error or is_new_blank or not any(facts)):
             facts.append(f"blank ({shot.flat_colour})" if shot.flat_colour else shot.summary)
+        if checked_at := stale_since(status, home.now()):
+            facts.append(f"health checked {fleet.ago(checked_at, home.now())}")
         if self._part:
             file = home.gallery.image_path(name)
             facts = [f"full size, from {self._part[0]},{self._part[1]}", str(file)]

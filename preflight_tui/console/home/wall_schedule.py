@@ -23,6 +23,7 @@ class Rounds:
 
     def __init__(self, min_rest_s: float, tried_at: dict[str, float]) -> None:
         self.running: list[str] = []
+        self.rest_s = min_rest_s
         self._min_rest_s = min_rest_s
         self._tried_at = tried_at
         self._began_at = 0.0
@@ -44,8 +45,8 @@ class Rounds:
         self._tried_at.update(dict.fromkeys(self.running, now))
         return self.running
 
-    def end(self, now: float) -> None:
-        """End the round, and begin the rest."""
+    def end(self, now: float, rest_s: float | None = None) -> None:
+        """End the round, and begin the rest, which by default depends on the round's length."""
         self._tried_at.update({name: now for name in self.running if name in self._tried_at})
-        rest = max(self._min_rest_s, (now - self._began_at) * _REST_FACTOR)
-        self.running, self._rests_until = [], max(self._rests_until, now + rest)
+        self.rest_s = rest_s or max(self._min_rest_s, (now - self._began_at) * _REST_FACTOR)
+        self.running, self._rests_until = [], max(self._rests_until, now + self.rest_s)
