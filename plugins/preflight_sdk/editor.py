@@ -101,10 +101,11 @@ def _params_of(edit: Callable[..., str], path: str) -> tuple[type[object], list[
         # In a settings file, a source is a value, which must not become a path of the controller.
         is_value = argument.name == "src" or "source" in argument.name
         metadata = {"format": "text"} if is_value else {}
+        declared: tuple[object, object] = kind, argument.default
         if argument.default is argument.empty:
             fields.setdefault(argument.name, (kind, field(metadata=metadata)))
-        elif type(argument.default) is Field:
-            fields[argument.name] = kind, argument.default
+        elif isinstance(argument.default, Field):
+            fields[argument.name] = declared
         else:
             fields[argument.name] = kind, with_default(argument.default, **metadata)
     for name in (*_PERMISSIONS, "show_diff"):
