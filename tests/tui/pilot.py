@@ -9,7 +9,8 @@ from __future__ import annotations
 import asyncio
 
 from textual.dom import DOMNode
-from textual.events import Key
+from textual.events import Key, Resize
+from textual.geometry import Size
 from textual.keys import _character_to_key, key_to_character
 from textual.pilot import Pilot
 from textual.strip import Strip
@@ -33,6 +34,11 @@ class DeterministicPilot(Pilot[int]):
             name = _character_to_key(key) if len(key) == 1 else key
             self.app.post_message(Key(name, key if len(key) == 1 else key_to_character(name)))
             await self.pause()
+
+    def begin_resize(self, width: int, height: int) -> None:
+        """Resize the terminal without waiting for the effects."""
+        size = self.app._driver._size = Size(width, height)
+        self.app.post_message(Resize(size, size))
 
     async def resize_terminal(self, width: int, height: int) -> None:
         """Resize the terminal. Textual passes the new size to the screen on a timer."""
