@@ -7,9 +7,12 @@ from functools import partial
 from heapq import nlargest
 from typing import ClassVar, NamedTuple, Protocol, cast
 
+from textual import events
+from textual.app import ComposeResult
 from textual.binding import BindingType
-from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
+from textual.command import CommandList, CommandPalette, DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
+from textual.errors import NoWidget
 
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import (
@@ -46,6 +49,13 @@ class HasNames(Protocol):
         ...
 
 
+class _Entries(CommandList):
+    def on_click(self, event: events.Click) -> None:
+        """Ignore the rest of a double click, and a click on an entry that has just gone."""
+        if event.chain > 1 or event.style.meta.get("option", 0) >= self.option_count:
+            event.prevent_default()
+
+
 # Textual's own handlers differ in their signatures, and it calls those of each base class.
 class Palette(CommandPalette, Modal[None]):  # pyright: ignore[reportIncompatibleMethodOverride]
     """Textual's palette, with the help key."""
@@ -55,6 +65,18 @@ class Palette(CommandPalette, Modal[None]):  # pyright: ignore[reportIncompatibl
     def __init__(self) -> None:
         hint = "A command, machine, group, playbook, plugin or run"
         super().__init__(placeholder=hint, id="--command-palette")
+
+    def compose(self) -> ComposeResult:
+        """Create Textual's widgets, with a list that survives late clicks."""
+        for widget in super().compose():
+            yield _Entries() if isinstance(widget, CommandList) else widget
+
+    def on_click(self, event: events.Click) -> None:
+        """Ignore a click that lies outside the terminal, which has shrunk since."""
+        try:
+            self.get_widget_at(*event.screen_offset)
+        except NoWidget:
+            event.prevent_default()
 
 
 class Commands(Provider):

@@ -120,10 +120,11 @@ class Pane(Widget):
         selection = self.text_selection
         if selection is not None and (span := selection.get_span(y)) is not None:
             start, end = span
-            end = strip.cell_length if end == -1 else end
-            style = self.screen.get_component_rich_style("screen--selection")
-            before, middle, after = strip.divide([start, end, strip.cell_length])
-            strip = Strip.join([before, middle.apply_style(style), after])
+            end = strip.cell_length if end == -1 else min(end, strip.cell_length)
+            if start < end:  # the pane may have shrunk since the drag
+                style = self.screen.get_component_rich_style("screen--selection")
+                selected = strip.crop(start, end).apply_style(style)
+                strip = Strip.join([strip.crop(0, start), selected, strip.crop(end)])
         return strip.apply_offsets(0, y)
 
     def blank(self, width: int) -> Strip:

@@ -269,7 +269,10 @@ class OutputPane(Pane, can_focus=True):
     def get_selection(self, selection: Selection) -> tuple[str, str] | None:
         """Return the selected text within the visible lines."""
         lines = [self.render_line(y).text.rstrip() for y in range(len(self.viewport.shown))]
-        return selection.extract("\n".join(lines)), "\n"
+        text = "\n".join(lines)
+        if selection.start is not None and selection.start.y >= len(text.splitlines()):
+            return None  # the pane has shrunk since the drag
+        return selection.extract(text), "\n"
 
     @property
     def text(self) -> str:
