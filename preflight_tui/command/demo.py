@@ -12,16 +12,28 @@ from preflight_tui.command.shared.flags import add_run_flags
 if TYPE_CHECKING:
     from preflight.request import Request
 
+HELP_FLAGS = ("--probe", "--probe-mode", "--no-ui", "--theme", "--ascii", "--help")
+_SCENARIOS = (  # importing them would slow the start
+    "green, running, failures, stopping, killed, finished-first, lost, plugins, no-plugins, "
+    "hostile, fleet, wire, review"
+)
 _DISPLAY_FLAGS = {"output", "color", "ascii", "theme"}
 
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.add_argument(
-        "scenario", nargs="?", default="", metavar="SCENARIO", help="play a recorded run instead"
+        "scenario",
+        nargs="?",
+        default="",
+        metavar="SCENARIO",
+        help=f"play a recorded run instead: {_SCENARIOS}",
     )
     parser.add_argument(
-        "--probe", type=float, metavar="SECONDS", help="add a slow task, to try a cancel"
+        "--probe",
+        type=float,
+        metavar="SECONDS",
+        help="run a harmless playbook with a slow task instead, to try a cancel",
     )
     parser.add_argument(
         "--probe-mode",
@@ -29,6 +41,10 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="how the slow task reacts to a cancel",
     )
     add_run_flags(parser)
+    parser.epilog = (
+        "The tour needs the console: preflight-tui demo. As text, or with a flag of apply "
+        "such as --verbose or --timeout, demo runs the harmless playbook."
+    )
 
 
 def usage_error(args: Namespace) -> str:

@@ -23,7 +23,8 @@ _DEFAULT_HINT = "\nWithout a command it opens the home screen of this folder's p
 class _CommandModule(Protocol):
     """The interface of a command's module.
 
-    It may also define ``usage_error(args)``, which returns a message for conflicting arguments.
+    It may also define ``usage_error(args)``, which returns a message for conflicting arguments,
+    and ``HELP_FLAGS``, the only flags that its help lists.
     """
 
     def add_arguments(self, parser: ArgumentParser) -> None: ...
@@ -38,6 +39,7 @@ class Parser(ArgumentParser):
 
     def __init__(self, prog: str, description: str) -> None:
         self.arguments: list[Action] = []
+        self.help_flags: Sequence[str] = ()
         super().__init__(prog=prog, description=description, allow_abbrev=False)  # see spelling.py
 
     def add_argument(self, *args: Any, **kwargs: Any) -> Action:  # noqa: ANN401
@@ -48,7 +50,7 @@ class Parser(ArgumentParser):
 
     @property
     def options(self) -> dict[str, Action]:
-        """The flags that the help shows, under each of their names."""
+        """The public flags, under each of their names."""
         visible = (action for action in self.arguments if action.help != SUPPRESS)
         return {flag: action for action in visible for flag in action.option_strings}
 
@@ -62,7 +64,8 @@ class Parser(ArgumentParser):
         formatter = self.formatter_class(prog=self.prog)
         formatter.add_usage(self.usage, self.arguments, [])
         formatter.add_text(self.description)
-        sections = {"positional arguments": self.positionals, **group_flags(self.arguments)}
+        listed = [self.options[flag] for flag in self.help_flags] or self.arguments
+        sections = {"positional arguments": self.positionals, **group_flags(listed)}
         for heading, actions in sections.items():
             formatter.start_section(heading)
             formatter.add_arguments(actions)
@@ -148,7 +151,9 @@ def build_parser(command: Command, name: str) -> Parser:
     if command.subcommands:
         _list_subcommands(parser, GROUPS if command is ROOT else {"commands": command.subcommands})
         return parser
-    _import_command(command).add_arguments(parser)
+    module = _import_command(command)
+    module.add_arguments(parser)
+    parser.help_flags = getattr(module, "HELP_FLAGS", ())
     if "--output" in parser.options and "--verbose" not in parser.options:
         _accept_legacy_output_flags(parser)
     parser.add_argument("--debug", action="store_true", help="log diagnostic details to stderr")

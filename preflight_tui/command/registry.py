@@ -54,7 +54,7 @@ _BUNDLE = {"show": Command("show a bundle's contents and target", "bundle.show")
 GROUPS = {
     "get started": {
         "init": Command("create a small working project", "init"),
-        "demo": Command("try preflight safely on this machine", "demo"),
+        "demo": Command("take a tour of 24 simulated kiosks on this machine", "demo"),
         "help": Command("search the manual", "help"),
     },
     "run playbooks": {
@@ -100,7 +100,7 @@ GROUPS = {
 
 COMMANDS = {name: command for group in GROUPS.values() for name, command in group.items()}
 
-ROOT = Command("bring machines into a desired state", subcommands=COMMANDS)
+ROOT = Command("set up kiosks, signage and exhibit PCs over SSH or WinRM", subcommands=COMMANDS)
 
 
 def resolve_command(argv: Sequence[str]) -> tuple[Command, str, list[str]]:

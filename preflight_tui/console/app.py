@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 
 _STARTING = "run"  # the group of the job that starts an engine
 _REVIEWS = frozenset({"--review", "--for-review"})  # the flags of a check that ends in a review
+_AFTER_TOUR = "Next, for your own machines, in an empty folder: preflight init"
 _REACTION_S = 0.25  # a key that comes so soon after a new screen was meant for the old one
 
 
@@ -132,17 +133,17 @@ class ConsoleApp(RunConsole):
             self.jobs.forget_secret_vars()
         self.jobs.start(_STARTING, "starting the run", start)
 
-    def show_run(self, folder: Path, target: str = "") -> None:
+    def show_run(self, folder: Path, target: str = "", *, tab: str = "run") -> None:
         if folder.absolute() != self._open_folder:
             target = target or ("" if self.at_home else self.selection.selected)
             self._left_runs.pop(folder.absolute(), None)
-            self._go_on_to(folder, "run")
+            self._go_on_to(folder, tab)
             self._open(folder, target=target, is_main=self.at_home)
             return
         if self.at_home:
             self._main_run = self._open_folder
         self.selection.select_target(target)
-        self._go_on_to(folder, self.trail.current.screen if self.at_home and not target else "run")
+        self._go_on_to(folder, self.trail.current.screen if self.at_home and not target else tab)
         self._enter_run()
 
     def _go_on_to(self, folder: Path, screen: str, *, anew: bool = False) -> None:
@@ -290,10 +291,13 @@ class ConsoleApp(RunConsole):
     def closing_lines(self) -> list[str]:
         """Return what to print on exit: the displayed run's result, and the other live runs."""
         others = self._visited - {self._open_folder}
-        if self.at_home and self._open_folder is not None:
+        is_tour = self.tip is not None
+        if (self.at_home or is_tour) and self._open_folder is not None:
             others.add(self._open_folder)
-        lines = [] if self.at_home else [*self._earlier_summaries, *self._summary()]
-        return lines + [reopen_hint(folder) for folder in sorted(others) if is_listening(folder)]
+        hints = [reopen_hint(folder) for folder in sorted(others) if is_listening(folder)]
+        if is_tour:  # its results concern no real machine
+            return [*hints, _AFTER_TOUR]
+        return hints if self.at_home else [*self._earlier_summaries, *self._summary(), *hints]
 
     def _summary(self, *, has_next_run: bool = False) -> list[str]:
         return exit_summary(

@@ -176,7 +176,7 @@ class Console(App[int]):
         """Start a plugin of the project without an engine, and report the result."""
 
     @abstractmethod
-    def show_run(self, folder: Path, target: str = "") -> None:
+    def show_run(self, folder: Path, target: str = "", *, tab: str = "run") -> None:
         """Show a run, with ``target`` selected. The run that was open continues."""
 
 

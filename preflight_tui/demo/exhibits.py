@@ -89,6 +89,15 @@ def draw_exhibits() -> dict[str, Image.Image]:
     return pictures
 
 
+def draw_new_film() -> Image.Image:
+    """Return the picture of the exhibit that the tour rolls out: a dinosaur before a low sun."""
+    picture = Image.new("RGB", SIZE, "#d9482b")
+    canvas = ImageDraw(picture)
+    canvas.ellipse((60, 20, 240, 200), "#ffd166")
+    _dinosaur(canvas, 2)
+    return picture
+
+
 def draw_black() -> Image.Image:
-    """Return the picture of an exhibit that was exported wrongly."""
+    """Return the picture of a kiosk whose player is down."""
     return Image.new("RGB", SIZE)

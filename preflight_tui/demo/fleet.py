@@ -1,4 +1,4 @@
-"""The demo fleet: local kiosks with a slow line, a broken plugin, a crash and a bad exhibit."""
+"""The demo fleet: local kiosks with a slow line, a broken plugin and a missing film."""
 
 from __future__ import annotations
 
@@ -13,17 +13,9 @@ from preflight.history.past_runs import project_runs
 from preflight.run.link.protocol import is_listening
 from preflight_tui.demo import download, launcher
 
-CRASHED_KIOSK, CRASHING_BUILD = "ocean-2", "1.4"
+NEW_FILM, _OLD_FILM = "films/dinosaurs.png", "films/collection.png"
 _SOURCE = Path(__file__).parent / "museum"
-_KIOSK_FILES = {
-    "sound.conf": "volume=40\n",
-    "caption.txt": "Our permanent collection\n",
-    "player.build": f"{CRASHING_BUILD}\n",
-}
-_FAULTS = {
-    "gallery-2/sound.conf": "volume=0\n",
-    "unplugged": "Delete this file to plug the projectors in again.\n",
-}
+_KIOSK_FILES = {"sound.conf": "volume=40\n", "playlist.txt": f"{_OLD_FILM}\n"}
 
 
 def live_run(folder: Path) -> Path | None:
@@ -54,14 +46,13 @@ def install(folder: Path) -> None:
 
 
 def _create_kiosks(kiosks: Path, exhibits: Path) -> None:
-    from preflight_tui.demo.exhibits import draw_black, draw_exhibits  # needs Pillow
+    from preflight_tui.demo.exhibits import draw_black, draw_exhibits, draw_new_film  # Pillow
 
     exhibits.mkdir()
-    draw_black().save(exhibits / "dinosaurs.png")
+    draw_new_film().save(exhibits / "dinosaurs.png")
     for kiosk, picture in draw_exhibits().items():
         (kiosks / kiosk / "films").mkdir(parents=True)
-        picture.save(exhibits / f"{kiosk}.png")
-        shutil.copyfile(exhibits / f"{kiosk}.png", kiosks / kiosk / "screen.png")
+        picture.save(kiosks / kiosk / _OLD_FILM)
         for name, text in _KIOSK_FILES.items():
             (kiosks / kiosk / name).write_text(text, "utf-8", newline="\n")
         programs = kiosks / kiosk / "bin"
@@ -85,8 +76,7 @@ def _write_program(program: Path, script: str, *arguments: str) -> None:
     program.chmod(0o755)
 
 
-def tamper(folder: Path) -> None:
-    """Mute a kiosk, crash the player of another, and unplug the projectors."""
-    launcher.Player(folder / "kiosks" / CRASHED_KIOSK).crash()
-    for name, text in _FAULTS.items():
-        (folder / "kiosks" / name).write_text(text, "utf-8", newline="\n")
+def unplug_projectors(folder: Path) -> None:
+    """Keep the projectors' plugin from starting."""
+    text = "Delete this file to plug the projectors in again.\n"
+    (folder / "kiosks" / "unplugged").write_text(text, "utf-8", newline="\n")

@@ -11,14 +11,14 @@ import sys
 import time
 from pathlib import Path
 
-APP = "player"
+APP, _BUILD = "player", "1.4"
 _CAUSE = "exit code 1"
 _CRASHES = 3
 _DAY_S = 86400
 
 
 class Player:
-    """The app of one kiosk."""
+    """The app of one kiosk. It shows the film in its playlist, and crashes if that is missing."""
 
     def __init__(self, kiosk: Path) -> None:
         self._kiosk = kiosk
@@ -29,25 +29,27 @@ class Player:
         """Leave the files of a player that was started three days ago."""
         self._start(time.time() - 3 * _DAY_S)
         for minutes in range(300, 0, -5):
-            film = ("welcome", "collection", "tours")[minutes % 3]
-            self._write_log(f"playing films/{film}.mp4, 0 frames dropped", minutes * 60)
+            self._write_log(f"playing {self.film()}, 0 frames dropped", minutes * 60)
+
+    def film(self) -> str:
+        """Return the path in the playlist."""
+        return (self._kiosk / "playlist.txt").read_text("utf-8").strip()
 
     def crash(self) -> None:
         """Leave the files of a player that keeps crashing."""
-        for ago_s in range(_CRASHES, 0, -1):
-            self._write_log("playing films/jellyfish.mp4", ago_s)
-            self._write_log("ERROR: out of video memory: 512 of 512 MB in use", ago_s)
-            self._write_log(f"preflight: {APP} ended with {_CAUSE}", ago_s)
+        for _ in range(_CRASHES):
+            self._write_log(f"ERROR: {self.film()} is missing")
+            self._write_log(f"preflight: {APP} ended with {_CAUSE}")
         self._enter("unhealthy", time.time())
 
     def status(self) -> dict[str, object]:
         """Return the app's entry in ``status --json``."""
-        state, since, build = json.loads(self._state.read_bytes())
+        state, since = json.loads(self._state.read_bytes())
         age_s, has_crashed = max(0, int(time.time() - since)), state == "unhealthy"
         return {
             "name": APP,
             "state": state,
-            "build": build,
+            "build": _BUILD,
             "uptime_s": age_s if state == "healthy" else None,
             "crashes": _CRASHES if has_crashed else 0,
             "last_crash_s_ago": age_s if has_crashed else None,
@@ -75,21 +77,17 @@ class Player:
                 return f"{APP} is started"
 
     def _start(self, at: float) -> None:
-        self._write_log(f"preflight: starting {APP} {self._build()}", time.time() - at)
-        self._enter("healthy", at)
-
-    def _build(self) -> str:
-        return (self._kiosk / f"{APP}.build").read_text("utf-8").strip()
+        self._write_log(f"preflight: starting {APP} {_BUILD}", time.time() - at)
+        if (self._kiosk / self.film()).is_file():
+            self._enter("healthy", at)
+        else:
+            self.crash()
 
     def _enter(self, state: str, at: float) -> None:
         """Record the state. The screen is black unless the app is healthy."""
-        screen, hidden = self._kiosk / "screen.png", self._kiosk / "hidden.png"
-        if state == "healthy" and hidden.exists():
-            hidden.replace(screen)
-        elif state != "healthy" and not hidden.exists():
-            hidden.write_bytes(screen.read_bytes())
-            _replace(screen, (self._kiosk.parent / "black.png").read_bytes())
-        _replace(self._state, json.dumps([state, at, self._build()]).encode())
+        shown = self.film() if state == "healthy" else "../black.png"
+        _replace(self._kiosk / "screen.png", (self._kiosk / shown).read_bytes())
+        _replace(self._state, json.dumps([state, at]).encode())
 
     def _write_log(self, line: str, ago_s: float = 0) -> None:
         stamp = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(time.time() - ago_s))

@@ -32,12 +32,18 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
                 terminal.keys(key.capitalize() if len(key) > 1 else key)
             terminal.sees(*stop.texts)
             assert not re.search(r"\d warning|warning:", terminal.text)
+            assert not re.search(r"Tour \d/3.*…", terminal.text)
             assert str(tmp_path) not in terminal.text
-        terminal.keys("H", "1")
+        terminal.keys("Escape")
         terminal.sees("Machines (24)")
-        terminal.lacks("Tour 3/3")
+        terminal.lacks("unhealthy")
+        terminal.keys("L")
+        terminal.sees("FINISHED")
         terminal.keys("q")
-        terminal.sees("exit code")
+        terminal.sees("in an empty folder: preflight init", "exit code")
+        assert ".preflight" not in terminal.text
+    film = (earlier.parent / "exhibits/dinosaurs.png").read_bytes()
+    assert (earlier.parent / "kiosks/fossils-1/screen.png").read_bytes() == film
     assert not earlier.exists()
     assert not list(folder.iterdir())
 

@@ -1,8 +1,12 @@
 """Open the demo fleet, with one line that suggests the next step.
 
-The tour presses no key and blocks none. It has three parts: the rollout of a bad exhibit, seen on
-the wall; the run that opens the museum; and the repair of a crashed player. The line follows from
-what is on the screen and from the state of the kiosks, so steps can be skipped.
+The tour presses no key and blocks none. It tells one story in three parts:
+
+1. A new exhibit rolls out. The first screen goes black, because its film is missing.
+2. A plugin downloads the film. This run shows the tabs and the cancel.
+3. A restart brings the picture back, and the rollout goes on.
+
+The line follows from what is on the screen and from the kiosks' files, so steps can be skipped.
 """
 
 from __future__ import annotations
@@ -12,6 +16,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from typing import Literal, TypeAlias
 
 from preflight.errors import ConfigError
 from preflight.history.past_runs import demo_fleet_folder
@@ -25,23 +30,33 @@ from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
 from preflight_tui.views.parts import Parts
 
-_OPENING, _FIX, _EXHIBIT = "site.yml", "fix.yml", "exhibit.yml"
-_PARTS = {_EXHIBIT: 1, _OPENING: 2, _FIX: 3}
+_Step: TypeAlias = Literal["download", "restart", "health", "rollout", "done"]
+
+_EXHIBIT, _FILMS = "exhibit.yml", "films.yml"
+_EXHIBIT_KIOSKS = [f"{room}-{number}" for room in ("fossils", "ocean") for number in range(1, 5)]
 _ROLLOUT_ID = "new-exhibit"
 _FIRST_LOOK_S = 2.0  # at the wall, before the rollout changes it
 _CAPTURE_S = 10.0  # for the first pictures, unless they fail
 _POLL_S = 0.1
-_SLOW_KIOSK, _CRASHED = "lobby-1", fleet.CRASHED_KIOSK
+_SLOW_KIOSK, _BLACK_KIOSK = "lobby-1", _EXHIBIT_KIOSKS[0]
 _GO_HOME = "{screen.home} leads home."
 _TARGETS = "{home.targets} opens the machines."
 _PLAYBOOKS = "{home.playbooks} opens the playbooks."
-_END = "All four ocean kiosks have the fix. That was the tour."
+_END = "The exhibit is open. For your own kiosks, quit and run preflight init"
 _PANES = {
-    "run": "Each row is a kiosk at work. {screen.next} opens the next tab.",
-    "output": "A plugin's output arrives live. {screen.next} shows the plugins.",
-    "plugins": "A plugin that cannot start says why. {screen.next} shows what each can do.",
-    "capabilities": "What each plugin agreed to, and used. {screen.next} shows their messages.",
+    "run": "Each row is a kiosk that gets the film. {screen.output} shows the output.",
+    "output": "A plugin's output arrives live. {screen.plugins} shows the plugins.",
+    "plugins": "A plugin that cannot start says why. {screen.capabilities} shows what each can do.",
+    "capabilities": "What each plugin agreed to, and used. {screen.wire} shows their messages.",
     "wire": "The handshake and the last messages. {screen.run} returns to the grid.",
+}
+_ON_WALL: dict[_Step, str] = {
+    "download": "One screen went black, so the rollout stopped. {wall.back} shows why.",
+    "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then {{home.restart_app}}, "
+    "restarts its player.",
+    "health": "The player runs again. Its health checks come next.",
+    "rollout": f"The picture is back on {_BLACK_KIOSK}. {{wall.back}} leads on to the others.",
+    "done": "The rollout has reached the last screens.",
 }
 
 
@@ -51,18 +66,11 @@ class Tour:
     def __init__(self, home: Session) -> None:
         self._home, self._app = home, home.app
         self.has_rolled_out = False
-        self._has_seen_wall = False
         self._has_seen_panes = False
-        self._has_opened = False
-        self._has_ended = False
 
     def line(self) -> Parts:
-        """Return the next step. Going home after the last one removes the line."""
-        if self._has_ended and self._app.at_home:
-            self._app.tip = None
-            self._app.call_later(self._app.redraw)
-            return []
-        part, text = (3, _END) if self._has_ended else self._tip()
+        """Return the next step."""
+        part, text = self._tip()
         line: Parts = [(f" Tour {part}/3 ", "hit-now"), (" ", "")]
         for index, piece in enumerate(re.split(r"\{(.+?)\}", text)):
             is_key = index % 2 == 1
@@ -75,32 +83,29 @@ class Tour:
         """Return the part of the tour, and a text in which ``{ID}`` stands for a key."""
         app, run = self._app, self._app.store.grid.run
         screens = [screen for screen in app.screen_stack if isinstance(screen, BaseScreen)]
-        playbook = Path(run.path).name if run else _EXHIBIT
-        self._has_opened |= playbook == _OPENING and not app.store.is_check
-        if not screens or run is None:
-            if self.has_rolled_out:
-                return 1, "One screen went black, so the rollout stopped. {wall.back} shows why."
+        if not self.has_rolled_out:
             return 1, "A new exhibit is rolling out to these kiosks, one screen first."
-        screen, repair = screens[-1], self._next_repair()
-        part = 3 if self._has_opened else 2
-        if isinstance(screen, HomeScreen):
+        playbook = Path(run.path).name if run else ""
+        tab = screens[-1].TAB if screens else ""
+        if not app.at_home and playbook == _FILMS and not app.store.is_check:
+            return 2, self._downloading(tab)
+        step = self._next_step()
+        part = 1 if step == "download" else 3
+        if step == "done" and not app.active:
+            return part, _END
+        if _is_on_wall(self._home):
+            return part, _ON_WALL[step]
+        if screens and isinstance(screens[-1], HomeScreen):
             if app.active:
-                return _PARTS.get(playbook, part), "{home.last_run} returns to the run."
-            return part, self._on_wall(repair) or self._at_home(screen, repair)
+                return 2 if playbook == _FILMS else part, "{home.last_run} returns to the run."
+            return _at_home(screens[-1], step)
         if playbook == _EXHIBIT and not app.store.is_check:
-            return 1, self._rolling_out(screen.TAB)
-        if playbook == _OPENING and not app.store.is_check:
-            return 2, self._opening(screen.TAB)
-        if playbook == _FIX and app.store.is_check:
-            return 3, self._reviewing(screen.TAB)
-        if playbook == _FIX and not app.over:
-            return 3, "One kiosk gets the fix first. The others follow if it stays healthy."
-        if playbook == _FIX and not repair:
-            self._has_ended = True
-            return 3, _END
+            return part, self._rolling_out(tab)
+        if playbook == _EXHIBIT and step == "rollout":
+            return part, self._reviewing(tab)
         return part, f"The tour goes on at home. {_GO_HOME}"
 
-    def _opening(self, tab: str) -> str:
+    def _downloading(self, tab: str) -> str:
         app, grid = self._app, self._app.store.grid
         self._has_seen_panes |= tab in ("capabilities", "wire")
         if tab != "run" or not (self._has_seen_panes or app.over):
@@ -131,48 +136,41 @@ class Tour:
             return f"No wave has failed. {_GO_HOME}"
         if tab != "waves":
             return "The rollout stopped by itself. {screen.waves} shows where and why."
-        return f"One screen went black, so the others stay untouched. {_GO_HOME}"
+        return "Its screen check failed, so no other kiosk changed. {screen.home} shows its log."
 
-    def _next_repair(self) -> str:
-        """Return what the crashed kiosk needs next: restart, health, fix, or nothing."""
+    def _next_step(self) -> _Step:
+        """Return what the exhibit needs next."""
+        kiosks = self._home.folder / "kiosks"
+        if not (kiosks / _BLACK_KIOSK / fleet.NEW_FILM).exists():
+            return "download"
         try:
-            player = Player(self._home.folder / "kiosks" / _CRASHED).status()
+            if Player(kiosks / _BLACK_KIOSK).status()["state"] != "healthy":
+                return "restart"
+            films = {Player(kiosks / name).film() for name in _EXHIBIT_KIOSKS}
         except OSError:  # another demo is replacing the folder
-            return ""
-        if player["state"] == "unhealthy":
-            return "restart"
-        if player["build"] != fleet.CRASHING_BUILD:
-            return ""
-        verdicts = [status.verdict for status in self._home.statuses([_CRASHED])]
-        return "health" if "unhealthy" in verdicts else "fix"
+            return "download"
+        if not all((kiosks / name / fleet.NEW_FILM).exists() for name in _EXHIBIT_KIOSKS):
+            return "download"
+        if films == {fleet.NEW_FILM}:
+            return "done"
+        verdicts = [status.verdict for status in self._home.statuses([_BLACK_KIOSK])]
+        return "health" if "unhealthy" in verdicts else "rollout"
 
-    def _at_home(self, screen: HomeScreen, repair: str) -> str:
-        if not self._has_opened:
-            step = _way_to(screen, _OPENING) or "{home.apply} applies it."
-            return f"Next, the museum opens. {step}"
-        if repair == "restart" and not self._has_seen_wall:
-            step = "{home.screens} shows the screens." if screen.TAB == "targets" else _TARGETS
-            return f"What do visitors see now? {step}"
-        if repair in ("fix", ""):
-            step = _way_to(screen, _FIX) or "{home.review} reviews what would change."
-            return f"Healthy for now. Player 1.5 fixes the cause. {step}"
-        if repair == "health":
-            step = _way_to(screen, _CRASHED) or "{home.actions} can check its health."
-            return f"The player runs again. {step}"
-        step = _way_to(screen, _CRASHED) or "{home.actions} has its log, and restarts it."
-        return f"A player has crashed. {step}"
 
-    def _on_wall(self, repair: str) -> str:
-        if not _is_on_wall(self._home):
-            return ""
-        if not (self._has_opened and repair):
-            return "This is what visitors see. {wall.back} goes back to the tour."
-        self._has_seen_wall = True
-        if repair == "restart":
-            return f"{_CRASHED} is black too. {{wall.menu}} on it has its log, and restarts it."
-        if repair == "health":
-            return "The player runs again. Its health checks come next."
-        return f"{_CRASHED} is healthy again. {{wall.back}} goes back, to fix the cause."
+def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
+    if step == "download" and screen.TAB == "targets":
+        return 1, f"The log says that the film is missing. {_PLAYBOOKS}"
+    if step == "download":
+        way = _way_to(screen, _FILMS) or "{home.apply} applies it."
+        return 2, f"A playbook downloads the missing film. {way}"
+    if step == "restart":
+        way = "{home.screens} shows the screens." if screen.TAB == "targets" else _TARGETS
+        return 3, f"{_BLACK_KIOSK} has the film, and needs a restart. {way}"
+    if step == "health":
+        way = _way_to(screen, _BLACK_KIOSK) or "{home.actions} can check its health."
+        return 3, f"The player runs again. {way}"
+    way = _way_to(screen, _EXHIBIT) or "{home.review} reviews what would change."
+    return 3, f"Now the rollout can go on. {way}"
 
 
 def _is_on_wall(home: Session) -> bool:
@@ -190,14 +188,14 @@ async def _until(condition: Callable[[], bool], limit_s: float | None) -> None:
 
 def _way_to(screen: HomeScreen, name: str) -> str:
     """Return the next step towards a playbook or a kiosk, or nothing once it is selected."""
-    tab, step = ("playbooks", _PLAYBOOKS) if name in _PARTS else ("targets", _TARGETS)
+    tab, step = ("playbooks", _PLAYBOOKS) if name in (_EXHIBIT, _FILMS) else ("targets", _TARGETS)
     if tab != screen.TAB:
         return step
     return "" if Path(screen.selected).name == name else f"Select {name}."
 
 
 def open_demo(home: Session, *, is_installed: bool = False) -> None:
-    """Open the wall, and roll out the bad exhibit on it."""
+    """Open the wall, and roll out the exhibit whose film is missing."""
 
     async def prepare() -> None:
         folder = demo_fleet_folder()
@@ -213,6 +211,7 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
         tour, names = Tour(home), [status.host.name for status in home.overview.targets]
         home.app.tip = tour.line
         if run := fleet.live_run(folder):
+            tour.has_rolled_out = True
             home.app.show_run(run)
             return
         home.app.push_screen(WallScreen(home, names))
@@ -222,7 +221,7 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
         home.jobs.describe("demo", "rolling out a new exhibit")
         await home.jobs.run_command(["apply", _EXHIBIT, "--run-id", _ROLLOUT_ID])
         await home.reload(force=False)
-        await home.assessed()
+        await asyncio.gather(home.assessed(), home.ask_for_apps(names))  # and their logs
         tour.has_rolled_out = True
         home.app.run_worker(go_on(folder, names))
 
@@ -230,9 +229,9 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
         """Explain the halt once the wall is closed, and set the scene for the other parts."""
         await _until(lambda: not _is_on_wall(home), None)
         with suppress(OSError):  # the next run reports a disk that is full
-            fleet.tamper(folder)
+            fleet.unplug_projectors(folder)
         if home.is_visible:
-            home.app.show_run(runs_folder(folder) / _ROLLOUT_ID)
+            home.app.show_run(runs_folder(folder) / _ROLLOUT_ID, tab="waves")
         home.live.start(names)
 
     home.jobs.start("demo", "setting up the kiosks", prepare)

@@ -1,20 +1,19 @@
-# The mistake: dinosaurs.png is black. Try exhibits/fossils-2.png instead.
+# The mistake: no kiosk has the film yet. films.yml downloads it.
 name: Start the new exhibit, in waves
 targets: [fossils, ocean]
 rollout:
-  waves: [1, 2, rest]
-  soak: 5s
+  waves: [1, rest]
+  soak: 2s
 
 tasks:
-  - name: Write the caption
+  - name: Playlist
     file:
-      dest: "kiosks/{{ target.name }}/caption.txt"
-      content: "Giants of the Jurassic\n"
+      dest: "kiosks/{{ target.name }}/playlist.txt"
+      content: "films/dinosaurs.png\n"
 
-  - name: Show the dinosaurs
-    file:
-      src: exhibits/dinosaurs.png
-      dest: "kiosks/{{ target.name }}/screen.png"
+  - name: Restart the player
+    on_change: [Playlist]
+    shell: {cmd: preflight-app, args: [start-afresh, player]}
 
 health:
   - name: Screen

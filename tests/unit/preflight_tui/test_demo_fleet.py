@@ -10,8 +10,12 @@ from preflight.interfaces.target import Become
 from preflight.project.inventory.loader import find_project, select
 from preflight.records.gallery import Gallery
 from preflight.targets import make_target
+from preflight_tui.command.parser import build_parser, parse
+from preflight_tui.command.registry import COMMANDS
 from preflight_tui.demo import fleet
 from preflight_tui.demo.exhibits import draw_exhibits
+from preflight_tui.demo.launcher import Player
+from preflight_tui.demo.scenes import SCENES
 from screenshots.recording import FOLDER, HOME_PICTURE, MAX_BYTES, MAX_SECONDS, STOPS
 from tests.support.command import preflight
 
@@ -38,10 +42,11 @@ async def test_a_kiosk_never_reaches_sudo_or_the_apps_of_this_machine(tmp_path, 
         (tmp_path / name).chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
     fleet.install(folder)
-    fleet.tamper(folder)
+    Player(folder / "kiosks/ocean-2").crash()
     monkeypatch.chdir(folder)
-    (host,) = select(find_project(folder), [fleet.CRASHED_KIOSK])
-    become, picture = Become(user="nobody"), (folder / f"exhibits/{host.name}.png").read_bytes()
+    (host,) = select(find_project(folder), ["ocean-2"])
+    become = Become(user="nobody")
+    picture = (folder / "kiosks/ocean-2/films/collection.png").read_bytes()
     async with make_target(host) as kiosk:
         for verb, code, shows_exhibit in [
             ("health", 1, False),
@@ -58,6 +63,13 @@ async def test_a_kiosk_never_reaches_sudo_or_the_apps_of_this_machine(tmp_path, 
     monkeypatch.chdir(folder / "kiosks")
     with pytest.raises(TargetUnreachable, match="in the demo's folder"):
         make_target(host)
+
+
+def test_the_help_names_every_scenario_and_few_flags():
+    text = "".join(build_parser(COMMANDS["demo"], "demo").format_help().split())
+    assert ",".join(SCENES) in text
+    assert "--concurrency" not in text
+    assert parse(["demo", "--concurrency", "3"], "preflight").concurrency == 3
 
 
 def test_the_tour_takes_every_published_picture_and_its_recording_is_short():

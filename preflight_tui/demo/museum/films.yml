@@ -1,4 +1,4 @@
-name: Open the museum
+name: Download the new film
 vars:
   home: "kiosks/{{ target.name }}"
 
@@ -16,19 +16,20 @@ tasks:
     tags: [content]
     module: films
     params:
-      src: "exhibits/{{ target.name }}.png"
-      dest: "{{ home }}/films/today.png"
+      src: exhibits/dinosaurs.png
+      dest: "{{ home }}/films/dinosaurs.png"
       slow_line: "{{ target.name == 'lobby-1' }}"
 
-  - name: Playlist
+  - name: Subtitles
     tags: [content]
     file:
-      dest: "{{ home }}/playlist.txt"
-      content: "films/today.png\n"
+      dest: "{{ home }}/films/dinosaurs.txt"
+      content: "Giants of the Jurassic\n"
 
   - name: Projector
     when: target.name in ['cinema-3', 'cinema-4']
     module: projector
+    ignore_errors: true
 
 health:
   - name: Player
