@@ -268,7 +268,7 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         lines.append(label("action", [(names, ""), (f"  {uses}", "muted")]))
     if store.outline.folded_builtin_at(column):
         lines.append(label("step", [(grid.name_on(number, column), "")]))
-    lines.append(label("target", _target_parts(row)))
+    lines.append(label("machine", _target_parts(row)))
     if row.health_problem and row.status != "unreachable":
         lines.append(label("health", [(row.health_problem, "error")]))
     if column == barrier_column(store, number) and (waiting_for := barrier_message(store, number)):
@@ -302,7 +302,7 @@ def _target_lines(store: Store, number: int) -> list[Parts]:
     row = store.grid.rows[number]
     state, style = status_without_cause(store, number, -1) or status_text(store, number)
     lines = [label("state", [(barrier_message(store, number) or state, style)])]
-    lines.append(label("target", _target_parts(row)))
+    lines.append(label("machine", _target_parts(row)))
     if row.info is not None:
         info = row.info
         fields = (info.hostname, info.init, info.package_manager)

@@ -43,7 +43,7 @@ def allocate_widths(wire: Wire, width: int) -> Columns:
     """Divide ``width`` among the plugin, target and size columns, in that priority."""
     plugin = max((cell_width(plain(frame.event.plugin)) for frame in wire.frames), default=6)
     target = max((cell_width(plain(frame.event.target)) for frame in wire.frames), default=6)
-    target = max(target, len("target"))
+    target = max(target, len("machine"))
     plugin = max(6, min(plugin, width - _FIXED_WIDTH))
     remaining = width - _FIXED_WIDTH - plugin
     target = target if remaining >= target + _GAP else 0
@@ -55,7 +55,7 @@ def heading(columns: Columns) -> Parts:
     """Return the column headings for :func:`line`."""
     size = f"{'bytes':>6}  " if columns.bytes else ""
     head = f"  {'time':<12} {'id':>4}  {'method':<{_METHOD_WIDTH}} {'took':>7}  {size}"
-    target = f"{'':{_GAP}}target" if columns.target else ""
+    target = f"{'':{_GAP}}machine" if columns.target else ""
     return [(f"{head}{'state':<{_STATE_WIDTH}}{'plugin':<{columns.plugin}}{target}", "muted")]
 
 

@@ -61,6 +61,10 @@ async def test_a_machine_is_verified_tested_and_added(servers, known_hosts, tmp_
         await ui.press("enter")
         await ui.sees("Added lobby", "Machines (2)", "online · just now")
         assert ui.app.screen.selected == "lobby"
+        await ui.press("n")
+        await ui.sees("Add machine")
+        filled = {field.id: field.value for field in ui.app.screen.query(Input) if field.value}
+        assert filled == {"username": server.me, "private_key": str(server.key_file)}
     assert Path("preflight.yml").read_text().startswith(f"{CONFIG}    - name: lobby\n")
     assert find_project(Path.cwd()).hosts[1].port == server.port
     subprocess.run(

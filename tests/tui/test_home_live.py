@@ -99,14 +99,14 @@ async def test_a_round_never_prompts():
 async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatch):
     fleet.install(folder := Path("demo").absolute())
     monkeypatch.chdir(folder)
-    Path("site.yml").write_text("tasks: [{directory: {path: films}}]")
+    Path("films.yml").write_text("tasks: [{directory: {path: films}}]")
     Player(folder / "kiosks/lobby-1").crash()
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await ui.press("space", "r")
-        await ui.sees("1 app down", "player has crashed 3 times", "out of video memory")
+        await ui.sees("1 app down", "player has crashed 3 times", "collection.png is missing")
         await ui.sees("LIVE on 1 of 24")
     stored = [path for path in Path(".preflight").rglob("*") if path.is_file()]
-    assert not any(b"video memory" in path.read_bytes() for path in stored)
+    assert not any(b"png is missing" in path.read_bytes() for path in stored)
 
 
 def test_a_refresh_gives_way_to_an_apply(tmp_path):
@@ -207,6 +207,37 @@ async def test_a_new_problem_rises_and_the_cursor_stays_with_its_machine():
         break_down(home, "cinema-4", "dark")
         assert (screen.selected, screen.list_pane.selected) == (before, line + 1)
         assert "cinema-4" in [status.host.name for status in home.listed_targets()[:2]]
+
+
+@pytest.mark.parametrize(("keys", "follows"), [((), True), (("down", "up"), False)])
+async def test_the_cursor_is_on_the_worst_machine_until_it_is_moved(keys, follows):
+    hosts = ", ".join(f"{{name: pc{number}, transport: local}}" for number in range(24))
+    Path("preflight.yml").write_text(f"inventory: {{hosts: [{hosts}]}}")
+    Path("site.yml").write_text(PLAYBOOK.replace("[alpha]", "[all]"))
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await ui.sees("24 to check")
+        await ui.press(*keys)
+        break_down(ui.app.home, "pc20", "dark")
+        assert ui.app.screen.selected == ("pc20" if follows else "pc0")
+
+
+async def test_a_small_terminal_counts_the_rows_above_and_offers_the_wall():
+    async with open_app(FixedHome("fleet-24", Options()), (80, 24)) as ui:
+        assert "↑" not in ui.text
+        await ui.press("G")
+        await ui.sees(f"↑ {24 - len(ui.app.screen.list_pane.visible_rows)} more", "v screens")
+
+
+async def test_nothing_calls_a_loading_machine_pending():
+    async with open_app(FixedHome("fleet-24", Options()), (160, 45)) as ui:
+        home = ui.app.home
+        status = next(each for each in home.overview.targets if each.assessment.pending)
+        task = status.assessment.pending[0].name
+        home.go("targets", status.host.name)
+        await ui.sees("to apply", task)
+        home.updating = {each.host.name for each in home.overview.targets}
+        home.redraw()
+        await ui.until(lambda: "to apply" not in ui.text and task not in ui.text)
 
 
 async def test_a_long_cause_is_shown_whole_on_a_small_terminal():

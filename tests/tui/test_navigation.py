@@ -114,10 +114,10 @@ async def test_a_run_that_continues_another_takes_its_place(argv, returns_to_the
 @pytest.mark.parametrize(
     ("scene", "key", "tabs"),
     [
-        ("no-plugins", "1", "Run   Output   Summary   < > switch"),
-        ("no-plugins", "3", "Output   Plugins   Summary"),
-        ("running", "1", "Run   Output   Plugins ✓3   Capabilities   Wire   Summary"),
-        ("running", "8", "Run   Output ▸ All machines   Plugins"),
+        ("no-plugins", "1", "1 Run   2 Output   6 Summary   < > switch"),
+        ("no-plugins", "3", "2 Output   3 Plugins   6 Summary"),
+        ("running", "1", "1 Run   2 Output   3 Plugins ✓3   4 Capabilities   5 Wire   6 Summary"),
+        ("running", "8", "1 Run  2 All machines  3 Plugins"),
         ("plugins", "1", "Plugins ✗"),
     ],
 )
@@ -125,7 +125,7 @@ async def test_tabs_are_those_with_content_and_the_current_one(console, scene, k
     async with console(scene_lines(scene), size=(80, 24), keys=(key,)) as ui:
         line = ui.text.splitlines()[2]
         assert tabs in line
-        assert ("Capabilities" in line) == (scene != "no-plugins")
+        assert ("4 Cap" in line) == (scene != "no-plugins")
 
 
 async def test_live_runs_are_listed_on_exit(monkeypatch):
@@ -161,7 +161,7 @@ async def test_only_a_refused_password_is_asked_for_again(console, reason):
 
 async def test_tabs_and_keys_are_clickable(console):
     async with console(scene_lines("review"), size=(80, 24), user_keys={"help": "f2"}) as ui:
-        await ui.sees("Run   Output   Summary   Review")
+        await ui.sees("1 Run   2 Output   6 Summary   Review")
         await ui.click("Review")
         await ui.sees("What would change")
         await ui.click("Summary")

@@ -35,6 +35,7 @@ _FIELDS = (
     Field("private_key", "Key file", "your SSH agent and the keys in ~/.ssh"),
     Field("groups", "Groups", "none; or names, separated by commas"),
 )
+_REMEMBERED = ("connection", "username", "private_key")
 _NOTE = "A new Windows PC must be prepared first: preflight help prepare"
 _BACK = "Back to the details"
 
@@ -63,7 +64,7 @@ class _Dialogs:
         self._loop = asyncio.get_running_loop()
 
     async def run(self) -> None:
-        machine = NewMachine(connection="")
+        machine = NewMachine(**{"connection": "", **self._home.choices.login})
         while True:
             values = structs.asdict(machine)
             form = Form(
@@ -194,6 +195,7 @@ class _Dialogs:
             contacts.save()
         await home.reload()
         home.choices.query = ""
+        home.choices.login = {name: getattr(machine, name) for name in _REMEMBERED}
         home.go("targets", host.name)
         check = key_name("home.check", self._app.key_overrides)
         self._app.notify(

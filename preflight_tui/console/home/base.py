@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import ClassVar, Protocol, cast
 
+from msgspec.structs import replace
 from textual.binding import BindingType
 from textual.widget import Widget
 
 from preflight.errors import ConfigError
 from preflight.history.past_runs import find_run
+from preflight.status.targets import TargetStatus
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import Key, bindings, by_id
 from preflight_tui.console.panes.bars import Tab
 from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.frame import BaseScreen
-from preflight_tui.views.fleet import describe_wait
+from preflight_tui.views import fleet
 from preflight_tui.views.parts import Item, Parts
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Changes
@@ -116,7 +118,8 @@ class HomeScreen(BaseScreen):
             notes.append(Item([("◔ reading past runs…", "checking")]))
         started = [run.started for run, is_live in home.overview.runs if is_live]
         if waiting := next(iter(home.overview.waiting.values()), None):
-            text = f" A rollout {describe_wait(waiting)}: {self.key('home.last_run')} opens it "
+            key = self.key("home.last_run")
+            text = f" A rollout {fleet.describe_wait(waiting)}: {key} opens it "
             notes.append(Item([(text, "hit-now")]))
         elif live := sum(not (each and each.health_only) for each in started):  # often home's own
             notes.append(Item([(f"◕ {pluralize(live, 'live run')}", "applying")], 1))
@@ -124,11 +127,23 @@ class HomeScreen(BaseScreen):
             notes += [home.live.note()] if home.live.names or self.TAB == "targets" else []
         self.title_bar.show(0, fit(title, notes, width, "  "))
         totals: list[Item] = []
-        for answer, counts in home.totals.items():
+        for answer, counts in self._totals().items():
             if counts and home.overview.exists:
                 name: Parts = [("│ " if totals else "", "pending"), (f"{answer}  ", "bold")]
                 totals += [Item([*name, *counts[0].parts]), *counts[1:]]
         self.title_bar.show(1, [(" ", ""), *fit(totals, [], width, "  ")])
+
+    def _totals(self) -> dict[str, list[Item]]:
+        home = self.home
+        if not home.updating:
+            return home.totals
+        shown = [self.as_shown(status) for status in home.overview.targets]
+        return home.totals | {"playbooks": fleet.totals(shown)["playbooks"]}
+
+    def as_shown(self, status: TargetStatus) -> TargetStatus:
+        """Return a target without its assessment if a run has outdated that."""
+        is_outdated = status.host.name in self.home.updating
+        return replace(status, assessment=None) if is_outdated else status
 
     def action_go(self, name: str) -> None:
         """Open a tab."""

@@ -48,7 +48,7 @@ def _inventory(home: Session) -> Iterator[Command]:
         size = pluralize(sum(group in host.groups for host in hosts), "machine")
         yield Command(plain(group), partial(show_group, group), f"group of {size}")
     for host in hosts:
-        note = plain(f"target {host.address}")
+        note = plain(f"machine {host.address}")
         yield Command(plain(host.name), partial(show_target, host.name), note)
 
 

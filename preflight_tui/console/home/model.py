@@ -36,6 +36,8 @@ class Choices(msgspec.Struct):
     """The row that a tab selects when it is next shown."""
     tags: dict[str, list[str]] = {}
     variables: dict[str, list[str]] = {}
+    login: dict[str, str] = {}
+    """The fields of the machine that was added last, for the form of the next one."""
 
 
 class Overview(msgspec.Struct, kw_only=True):

@@ -34,7 +34,7 @@ class PlaybooksScreen(HomeScreen):
         "home.check": "check",
         "home.review": "review",
         "home.apply": "apply",
-        "home.choose_targets": "targets",
+        "home.choose_targets": "machines",
         "home.choose_tags": "tags",
         "home.edit": "edit",
         "home.new_playbook": "new",
@@ -87,7 +87,7 @@ class PlaybooksScreen(HomeScreen):
         available = plain(f"  available: {', '.join(report.tags)}") if report.tags else ""
         variables = plain(shlex.join(choices.variables.get(self.selected, ())))
         lines = [
-            label("targets", [(count, "bold"), (f"  {join_names(names)}", "muted")]),
+            label("machines", [(count, "bold"), (f"  {join_names(names)}", "muted")]),
             label("tags", [(tags, "bold"), (available, "muted")]),
             *([label("variables", [(variables, "bold")])] if variables else []),
             [],

@@ -38,10 +38,10 @@ class TargetsScreen(HomeScreen):
         "home.check": "check",
         "home.review_target": "review",
         "home.apply_target": "apply",
+        "home.screens": "screens",
         "home.actions": "menu",
         "run.mark": "mark",
         "run.mark_all": "mark all",
-        "home.screens": "screens",
         "run.filter": "filter",
         "home.refresh": "refresh",
         "home.add": "add",
@@ -60,7 +60,7 @@ class TargetsScreen(HomeScreen):
         self.preview = Preview(self.detail)
         self._table = TargetTable([], 0, 0)
         self._table_for: object = None
-        self._is_first_load = True
+        self._has_cursor_moved = False  # until then, it stays on the first row: the worst target
 
     def hints(self) -> list[Key]:
         keys = {key.id: key for key in super().hints()}
@@ -68,7 +68,8 @@ class TargetsScreen(HomeScreen):
             keys["home.add"] = keys["home.add"]._replace(rank=0)
         scope = len(self.home.marked_names()) or "one"
         keys["home.check"] = keys["home.check"]._replace(hint=f"check {scope}")
-        keys["run.mark_all"] = keys["run.mark_all"]._replace(rank=keys["run.mark"].rank)
+        for name, peer in (("run.mark_all", "run.mark"), ("run.mark", "home.actions")):
+            keys[name] = keys[name]._replace(rank=keys[peer].rank)  # 80 columns keep "mark"
         return list(keys.values())
 
     def body(self) -> Iterable[Widget]:
@@ -77,7 +78,6 @@ class TargetsScreen(HomeScreen):
     def show_list(self) -> None:
         """Show the targets that pass the filter. Only visible rows are formatted."""
         home, choices = self.home, self.home.choices
-        stays_on_top = self._is_first_load and self.list_pane.selected == 1
         home.live.visible = self._visible_names
         targets, total = home.listed_targets(), len(home.overview.targets)
         self._listed = {status.host.name: status for status in targets}
@@ -95,9 +95,9 @@ class TargetsScreen(HomeScreen):
                 is_updating=name in home.updating,
             )
 
-        if stays_on_top and names:
-            choices.cursors[self.TAB] = choices.cursors.get(self.TAB) or names[0]
-        self._is_first_load &= all(status.assessment is None for status in targets)
+        self._has_cursor_moved |= self.list_pane.selected > 1 or bool(choices.cursors.get(self.TAB))
+        if names and not self._has_cursor_moved:
+            choices.cursors[self.TAB] = names[0]
         self.set_rows(names, LazyLines(len(names) + 1, line))
         count = f"{len(targets)} of {total}: {plain(choices.query)}" if choices.query else total
         marked = home.marked_names()
@@ -119,10 +119,12 @@ class TargetsScreen(HomeScreen):
     def show_detail(self) -> None:
         """Explain the selected row, in the room that the list leaves."""
         home = self.home
+        self._has_cursor_moved |= self.list_pane.selected > 1
         height = home.app.size.height - _BAR_LINES - (0 if home.app.tip is None else 1)
         spare = height - _FRAME_LINES - max(1, len(self._listed))
         if (status := self._listed.get(self.selected)) is not None:
-            self.preview.show(home, status, Room(home.app.size.width, height, spare))
+            room = Room(home.app.size.width, height, spare)
+            self.preview.show(home, self.as_shown(status), room)
             return
         message = f"The inventory has no hosts. {self.key('home.add')} adds a machine."
         if self.home.overview.targets:
@@ -134,6 +136,7 @@ class TargetsScreen(HomeScreen):
         if message.pane is not self.list_pane:
             self._open_run(message.line)
         elif (status := self._listed.get(self.selected)) is not None:
+            status = self.as_shown(status)
             self.home.app.push_screen(DetailsDialog(title_of(status), self.home, status))
 
     def _open_run(self, line: int) -> None:

@@ -121,7 +121,13 @@ TABLE: tuple[Key, ...] = (
     Key("task.edit", "E", "edit", "edit the task, then continue the run", "app", "edit", 0),
     Key("task.edit_here", "E,e", "app.edit", "edit the task", "params"),
     Key(
-        "run.filter", "F", "filter_targets", "filter the machines", "app targets runs", "targets", 6
+        "run.filter",
+        "F",
+        "filter_targets",
+        "filter the machines",
+        "app targets runs",
+        "machines",
+        6,
     ),
     Key("run.mark", "space", "mark", "mark or unmark the machine", "matrix targets"),
     Key(

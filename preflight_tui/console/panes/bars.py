@@ -97,10 +97,10 @@ class TabBar(_ClickableBar):
 
     _shown_for: object = None
 
-    def show_tabs(self, tabs: Sequence[Tab], current: str, *, names_keys: bool) -> None:
+    def show_tabs(self, tabs: Sequence[Tab], current: str, *, names_stepping_keys: bool) -> None:
         """Show all tabs. With less room they lose their padding, then their titles.
 
-        Without ``names_keys``, the bar names the two keys that step through the tabs instead.
+        With ``names_stepping_keys``, the two keys that step through the tabs follow if they fit.
         """
         width = console(self).size.width
         if self._shown_for == (tabs, current, width):
@@ -117,14 +117,14 @@ class TabBar(_ClickableBar):
                 key_style, style = ("tab-now",) * 2 if tab.name == current else ("key", "tab")
                 key = padding + self.key(tab.key_id)
                 entry: Parts = [(key, key_style), (f" {title}".rstrip() + padding, style)]
-                if title and not names_keys:
-                    entry = [(f" {title}{padding}", style)]
                 parts += [(gap, ""), *entry]
                 if title and tab.badge:
                     parts += [("" if padding else " ", ""), *tab.badge, (padding, "")]
                 self._key_ids[entry[0]] = tab.key_id
             if cell_len(text_of(parts)) <= width or titles is bare:
-                self.show(0, parts if names_keys else self._with_stepping_keys(parts, width))
+                if names_stepping_keys:
+                    parts = self._with_stepping_keys(parts, width)
+                self.show(0, parts)
                 return
 
     def _with_stepping_keys(self, parts: Parts, width: int) -> Parts:

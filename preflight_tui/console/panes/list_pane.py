@@ -94,7 +94,7 @@ class ListPane(Pane, can_focus=True):
             self.refresh(layout=True)
 
     def frame(self, title: str, subtitle: str = "") -> None:
-        """Set the border labels. The subtitle also counts the lines below the viewport."""
+        """Set the border labels. The subtitle also counts the lines above and below the view."""
         self._labels = (title, subtitle)
         self._update_border()
 
@@ -102,8 +102,9 @@ class ListPane(Pane, can_focus=True):
         title, subtitle = self._labels
         available = max(0, self.size.height - self._header_rows)
         below = self.content_height - self._header_rows - self._top - available
-        more = f"↓ {below} more" if below > 0 and self.size.height else ""
-        super().frame(title, " · ".join(label for label in (more, subtitle) if label))
+        hidden = [f"{arrow} {n} more" for arrow, n in (("↑", self._top), ("↓", below)) if n > 0]
+        labels = [*hidden, subtitle] if self.size.height else [subtitle]
+        super().frame(title, " · ".join(filter(None, labels)))
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the height at ``width``, for ``height: auto``."""

@@ -64,7 +64,7 @@ _MAX_PADDED_CELLS = 72  # padding beyond this would push the status too far from
 _NAMED_STEPS = range(16, 7, -1)  # the widths of cells under their task's name
 _RULER_STEP = 5  # narrow cells have a number above every fifth
 _NAMED_PROBLEMS = 3  # of those above the visible rows, and of those below
-_MIN_NAME_CELLS = 6
+_MIN_NAME_CELLS = len("machine")  # the heading
 _CELLS_BEFORE = 3  # the mark before the name, and the gap between the name and the symbols
 _GAP_CELLS = _CELLS_BEFORE + 2  # with the gap before the status
 _NAME_CELLS = 22  # longer names share the spare width with the status text
@@ -377,7 +377,7 @@ class Matrix(Pane, can_focus=True):
         else:
             numbers = [self.store.outline.number(span.start) for span in cells]
             tasks = column_numbers(numbers, layout.step).ljust(layout.columns * layout.step + 1)
-        text = f" {'target'.ljust(layout.name)}  {tasks} status"
+        text = f" {'machine'.ljust(layout.name)}  {tasks} status"
         return self.strip([(text, "muted")], self._viewport.width)
 
     def _lay_out(self) -> None:

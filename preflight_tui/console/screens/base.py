@@ -35,7 +35,7 @@ class ConsoleScreen(BaseScreen):
     BINDINGS: ClassVar[list[BindingType]] = bindings("app")
     KEY_CONTEXTS: tuple[str, ...] = ()
     """The key table contexts specific to this screen."""
-    NAMES_TAB_KEYS = False  # most runs have only some of the tabs, so their digits have gaps
+    NAMES_STEPPING_KEYS = True  # most runs have only some of the tabs, so their digits have gaps
     _plugin_badge: Parts | None = None
     _hinted_state = ("running", False, False)
 

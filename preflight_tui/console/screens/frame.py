@@ -25,7 +25,7 @@ class BaseScreen(Screen[None]):
     HORIZONTAL_BREAKPOINTS = WIDTHS
     VERTICAL_BREAKPOINTS = HEIGHTS
     TAB: str = ""
-    NAMES_TAB_KEYS = True
+    NAMES_STEPPING_KEYS = False
     is_ready = False
     """Whether the panes exist and are still in use."""
     _fit_scheduled = False
@@ -127,7 +127,7 @@ class BaseScreen(Screen[None]):
         if not self.is_ready:
             return
         self.show_title()
-        self._tab_bar.show_tabs(self.tabs(), self.TAB, names_keys=self.NAMES_TAB_KEYS)
+        self._tab_bar.show_tabs(self.tabs(), self.TAB, names_stepping_keys=self.NAMES_STEPPING_KEYS)
         if changes is None:
             self.show_keys()
         self.show_body(changes)

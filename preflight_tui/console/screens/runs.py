@@ -155,7 +155,7 @@ def run_table(
         ]
 
     heading = f"  {'started':<{start_width}}  {'result':<{result_width}}  {' took  ' * is_wide}"
-    heading += f"mode   {'playbook':<{playbook_width}} targets"
+    heading += f"mode   {'playbook':<{playbook_width}} machines"
     return [[(heading, "muted")], *map(line, runs, results)]
 
 

@@ -123,7 +123,7 @@ class WireScreen(ConsoleScreen):
 
     def action_filter(self) -> None:
         """Ask which frames to show."""
-        hint = "words: plugin, target, method, to-plugin, to-host, id=17; !word excludes"
+        hint = "words: plugin, machine, method, to-plugin, to-host, id=17; !word excludes"
         prompt = Prompt("show only frames with", hint, self.filter_text)
         console(self).push_screen(prompt, lambda text: self.search(text or ""))
 
