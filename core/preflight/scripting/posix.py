@@ -21,6 +21,17 @@ def compact(script: str) -> str:
     return "".join(line for line in lines if not line.startswith("#"))
 
 
+def join_writes(block_bytes: int) -> str:
+    """Return a filter that passes its input on in blocks, since each write becomes a packet.
+
+    The ``dd`` of uutils garbles a pipe without ``fullblock``. Some others refuse that flag.
+    """
+    return (
+        f"{{ dd bs={block_bytes} iflag=fullblock || "
+        f"case $? in 1) dd obs={block_bytes} ;; 127) cat ;; *) false ;; esac; }} 2>/dev/null"
+    )
+
+
 # The BSD form of stat has its format attached to -f here and in all other scripts. GNU and BusyBox
 # reject that, whereas with a space they would print details of the file system.
 STAT = compact(r"""

@@ -11,6 +11,7 @@ import pytest
 
 from preflight.errors import TargetError
 from preflight.interfaces.transfers import Compressible
+from preflight.scripting.posix import join_writes
 from preflight.targets.ssh.files import Files
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.folders import read_tree
@@ -95,6 +96,49 @@ async def test_a_read_error_is_not_taken_for_the_end_of_a_large_file(servers, fo
     async with default_timeout(), ssh_target(server, "root") as target:
         with pytest.raises(TargetError, match=r"can't read .*: Input/output error"):
             await target.get_file(str(folder / "f"))
+
+
+@pytest.mark.parametrize(("tool", "size"), [("cat", 1000), ("dd", 1_200_000)])
+@pytest.mark.parametrize("kept_bytes", [0, 100])
+async def test_a_download_that_lost_bytes_is_an_error(servers, folder, tool, size, kept_bytes):
+    (folder / "f").write_bytes(bytes(size))
+    real = f'{BUSYBOX} {tool} "$@"'
+    lossy = f"[ -f /dev/stdin ] || exec {real}; {real} | {BUSYBOX} tail -c {kept_bytes}"
+    server = servers.isolated(f"SetEnv PATH={bare_path(folder / 'bin', own={tool: lossy})}")
+    async with default_timeout(), ssh_target(server, "root") as target:
+        with pytest.raises(TargetError, match=f"but only {kept_bytes} arrived"):
+            await target.get_file(str(folder / "f"))
+
+
+@pytest.mark.parametrize("event", ["grows", "is renamed", "is emptied"])
+async def test_a_log_may_change_during_its_download(servers, folder, event):
+    log, data, received = folder / "log", os.urandom(6_000_000), bytearray()
+    log.write_bytes(data)
+
+    class ChangingSink:
+        def write(self, block):
+            if not received:
+                if event == "is renamed":
+                    log.rename(folder / "log.1")
+                with log.open("ab" if event == "grows" else "wb") as file:
+                    file.write(b"new")
+            received.extend(block)
+
+    async with default_timeout(), ssh_target(servers.get()) as target:
+        await target.get_file(str(log), into=ChangingSink())
+    expected = {"grows": data + b"new", "is renamed": data, "is emptied": data[: len(received)]}
+    assert received
+    assert received == expected[event]
+
+
+async def test_streams_work_with_a_dd_that_has_no_flags(servers, folder):
+    data = os.urandom(1_200_000)
+    old = f'case $* in *flag=*) exit 1; esac; exec {BUSYBOX} dd "$@"'
+    server = servers.isolated(f"SetEnv PATH={bare_path(folder / 'bin', own={'dd': old})}")
+    async with default_timeout(), ssh_target(server, "root") as target:
+        await target.put_file(str(folder / "f"), data)
+        assert await target.get_file(str(folder / "f")) == data
+        assert (await target.exec(f"echo joined | {join_writes(4)}")).stdout == b"joined\n"
 
 
 async def test_file_is_kept_when_no_decoder_exists(servers: Servers, folder: Path) -> None:

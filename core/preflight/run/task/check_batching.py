@@ -57,7 +57,7 @@ from preflight.interfaces.target import (
 )
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
-from preflight.scripting.posix import hash_together
+from preflight.scripting.posix import hash_together, join_writes
 
 MAX_BATCH = 30
 """Even if they are wasted, this many checks cost less than a round trip."""
@@ -70,14 +70,12 @@ _COMPARED_SCRIPTS = 5
 
 _log = logging.getLogger(__name__)
 
-# dd coalesces the output, as each write would otherwise become a network packet. Each script's
-# stderr follows its stdout on the same stream, unless it shares a shell.
+# Each script's stderr follows its stdout on the same stream, unless it shares a shell.
 _BATCH = """\
-command -v dd >/dev/null 2>&1 || dd() {{ cat; }}
 pf_report() {{ printf '\\036%s %s\\n%s\\036%s\\n' "$pf_mark" "$1" "$pf_stderr" "$pf_mark"; }}
 (
 {lines}
-) 3>&1 | dd ibs=16384 obs=1048576 2>/dev/null
+) 3>&1 | {join_writes}
 """
 _SUBSHELL = "pf_stderr=$({{ {}; }} 2>&1 >&3 3>&-); pf_report $?"
 _SHARED = "exec 3>&-; pf_stderr=; trap 'pf_report $?' EXIT\n{}\nexit"
@@ -348,7 +346,7 @@ def join_scripts(scripts: tuple[str, ...]) -> str:
             lines.append(_SUBSHELL.format(f"eval {text}"))
     if shared:
         lines.append(_SHARED.format(" || exit; pf_report 0\n".join(shared)))
-    return _BATCH.format(lines="\n\n".join(lines))
+    return _BATCH.format(lines="\n\n".join(lines), join_writes=join_writes(1024 * 1024))
 
 
 def _common_suffix(first: str, second: str) -> str:

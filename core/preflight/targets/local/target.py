@@ -37,6 +37,7 @@ from preflight.targets.posix.files import (
     SWEEP,
     WRITE,
     check_exit,
+    check_read,
     check_stream_exit,
     read_variables,
     temporary_name,
@@ -206,9 +207,7 @@ class LocalTarget:
             code = await run_script(
                 READ, env=env, become=become, on_stdout=download.feed, on_stderr=stderr.extend
             )
-            check_exit(code, bytes(stderr), "read", path)
-            if download.error is not None:
-                raise download.error
+            check_read(code, bytes(stderr), download)
             return download.content
         try:
             await run_in_thread(partial(read_file, path, download), abandon_on_cancel=False)

@@ -26,7 +26,7 @@ from preflight.scripting.posix import (
     compact,
 )
 from preflight.targets.posix.lease import CLOCK
-from preflight.targets.transfer import Upload
+from preflight.targets.transfer import Download, Upload
 
 _TEMPORARY_GLOB = ".preflight-*-*-*-*-*.tmp"
 _LARGE_BYTES = 1024 * 1024  # a work shell prints this much in the time that a stream needs to start
@@ -246,7 +246,15 @@ fi
 [ -z "$L" ] || [ "$size" -le "$L" ] || die "has $size bytes, more than the $L that may be read"
 """
 )
-_PRINT = 'exec cat <"$P"\n'
+
+# The position in the open file says how many bytes must have arrived. The file's size does not,
+# because a log may grow, or be emptied or replaced, while it is read.
+_OPEN = r"""
+exec 3<"$P"
+tell() { read -r label position </proc/self/fdinfo/3 && [ "$label" = pos: ] || position=0; }
+"""
+_PRINT = _OPEN + 'cat <&3 || exit\ntell 2>/dev/null\necho "position=$position" >&2\n'
+_POSITION = re.compile(rb"^position=(\d+)$", re.MULTILINE)
 
 READ = _CHECK_READ + _PRINT
 """Print a file. Fail if it exceeds ``$L`` bytes, unless that is empty."""
@@ -261,16 +269,19 @@ READ_UNLESS_LARGE = (
 
 READ_BLOCKS = (
     _CHECK_READ
+    + _OPEN
     + r"""
-exec 3<"$P"
-while printf '\036%s\n' "$TOKEN" && read -r size; do
-  dd bs="$size" count=1 <&3 2>/dev/null || die 'Input/output error'
+whole=iflag=fullblock
+dd $whole </dev/null >/dev/null 2>&1 || whole=
+while tell 2>/dev/null; printf '\036%s %s\n' "$TOKEN" "$position" && read -r size; do
+  dd bs="$size" count=1 $whole <&3 2>/dev/null || die 'Input/output error'
 done
 """
 )
 """For each size on stdin, print the file's next block, which is empty at the end of the file.
 
-A marker with ``$TOKEN`` comes first, and after each block.
+A marker with ``$TOKEN`` and the position in the file comes first, and after each block. Without
+``fullblock``, the ``dd`` of uutils may print only the start of a block.
 """
 
 
@@ -311,6 +322,24 @@ def check_exit(code: int | None, stderr: bytes, verb: str, path: str) -> None:
             reason = chmod_error(reason)
         raise TargetError(f"can't {verb} {path!r}: {reason}")
     current_meter().warnings += access_warnings(path, stderr)
+
+
+def check_read(code: int | None, stderr: bytes, download: Download) -> None:
+    """Raise :class:`TargetError` unless all that :data:`READ` has read is in ``download``."""
+    check_exit(code, stderr, "read", download.path)
+    if download.error is not None:
+        raise download.error
+    if position := _POSITION.search(stderr):
+        check_received(download.path, download.size, int(position[1]))
+
+
+def check_received(path: str, received_bytes: int, read_bytes: int) -> None:
+    """Raise :class:`TargetError` if less of a file has arrived than the target has read."""
+    if received_bytes < read_bytes:
+        raise TargetError(
+            f"can't read {path!r}: the target read {read_bytes} bytes, but only {received_bytes} "
+            "arrived: update its coreutils, whose dd or cat loses data"
+        )
 
 
 def check_stream_exit(code: int | None, stderr: bytes, folder: str) -> None:

@@ -55,6 +55,7 @@ from preflight.targets.posix.files import (
     TAKEN,
     WRITE_THEN,
     check_exit,
+    check_read,
     check_stream_exit,
     plain_text,
     read_variables,
@@ -214,9 +215,7 @@ class Files:
             except TargetUnreachable as exc:
                 raise TargetError(f"can't read {path!r}: {exc.message}") from exc
         else:
-            check_exit(code, stderr.captured, "read", path)
-        if download.error is not None:
-            raise download.error
+            check_read(code, stderr.captured, download)
         return download.content
 
     @asynccontextmanager

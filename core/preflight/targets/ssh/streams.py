@@ -20,6 +20,7 @@ from collections.abc import Callable, Generator, Iterator, Mapping
 from contextlib import ExitStack, closing
 from functools import partial
 from itertools import chain
+from typing import NamedTuple
 
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import Become
@@ -29,7 +30,7 @@ from preflight.system.asyncssh_adapter import ping
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.targets.pace import Pace
 from preflight.targets.posix.archive import ChunkReader, StreamCommand, script_line
-from preflight.targets.posix.files import READ_BLOCKS, check_exit
+from preflight.targets.posix.files import READ_BLOCKS, check_exit, check_received
 from preflight.targets.posix.lease import Lease
 from preflight.targets.posix.shell import new_token
 from preflight.targets.posix.work_shell import MarkerParser, Operation, ignore
@@ -42,13 +43,14 @@ from preflight.targets.ssh.connection import (
 from preflight.targets.transfer import BLOCK_BYTES, Download, Upload
 
 # Keeps the command away from the login shell. read takes a system call for each byte, so it only
-# finishes what dd has left: the newline, or more after a short read or on a target without dd.
+# finishes what dd has left: the newline, or everything if no dd knows fullblock. Without that flag,
+# the dd of uutils may drop a part of what it has read.
 #
 # A login file may read from the same input. An empty first line answers one such question. If it
 # takes more, the tag is missing, which keeps the data from being run as a command.
 _TAG = ": preflight;"
 _EVAL_LINE = (
-    "start=$(dd bs={length} count=1 2>/dev/null); IFS= read -r line; "
+    "start=$(dd bs={length} count=1 iflag=fullblock 2>/dev/null); IFS= read -r line; "
     '[ -n "$start$line" ] || IFS= read -r line; '
     f'case $start$line in "{_TAG}"* | ?"{_TAG}"*) eval "$start$line" ;; '
     '*) echo "a login file such as ~/.bashrc reads its input; it must not" >&2; exit 1 ;; esac'
@@ -245,6 +247,11 @@ class ShellFeeder:
             await ping(connection.ssh)
 
 
+class _Block(NamedTuple):
+    data: bytes
+    end: int  # the target's position in the file, or 0 if it is unknown
+
+
 class StreamReceiver:
     """One download, which runs :data:`READ_BLOCKS` with the variables ``env``."""
 
@@ -254,7 +261,7 @@ class StreamReceiver:
         self._become = become
         self._pace = Pace(_MAX_DOWNLOAD_BYTES)
         self._pieces: list[bytes] = []  # of the block that is arriving
-        self._blocks = asyncio.Queue[bytes | None]()  # None once the channel has closed
+        self._blocks = asyncio.Queue[_Block | None]()  # None once the channel has closed
 
     async def run(self, connection: Connection) -> None:
         """Read the file. Raises :class:`TargetUnreachable` after a disconnect or a stall."""
@@ -284,20 +291,23 @@ class StreamReceiver:
                 requests[-1].enter_context(self._pace.in_flight(size))
                 channel.write(b"%d\n" % size)
             block = await self._next_block()
-            if not block:
-                return block is not None
+            if block is None:
+                return False
             requests.popleft().close()
-            self._download.write(block)
+            check_received(self._download.path, self._download.size + len(block.data), block.end)
+            if not block.data:
+                return True
+            self._download.write(block.data)
 
-    async def _next_block(self) -> bytes | None:
+    async def _next_block(self) -> _Block | None:
         try:
             async with asyncio.timeout(_STALL_S):
                 return await self._blocks.get()
         except TimeoutError:
             raise _stall_error() from None
 
-    def _end_block(self, _fields: list[str]) -> None:
-        self._blocks.put_nowait(b"".join(self._pieces))
+    def _end_block(self, fields: list[str]) -> None:
+        self._blocks.put_nowait(_Block(b"".join(self._pieces), int(fields[0])))
         self._pieces.clear()
 
 

@@ -19,10 +19,11 @@ from preflight.modules.transfers.delta.patcher import (
     Survey,
 )
 from preflight.modules.transfers.posix import PROLOGUE
-from preflight.scripting.posix import FAST_SUM, SUM
+from preflight.scripting.posix import FAST_SUM, SUM, join_writes
 
-# GNU and most builds of BusyBox have these flags. BSD and macOS do not.
-_READ = "dd bs=262144 iflag=skip_bytes,count_bytes"
+# GNU, uutils and most builds of BusyBox have these flags. BSD and macOS do not.
+# Without fullblock, uutils may write only the start of a block to a pipe.
+_READ = "dd bs=262144 iflag=skip_bytes,count_bytes,fullblock"
 _DD = f"{_READ} oflag=seek_bytes conv=notrunc"
 
 # sudo may have kept another account's HOME, in which nothing must be created.
@@ -58,7 +59,6 @@ _BATCH_BYTES = 16 * 1024 * 1024
 
 # For each file, this prints a line of numbers, and then the heads and digests of batch after batch.
 # A batch is split into temporary files, in memory if possible, so that one process hashes them all.
-# The last dd joins the output, since each write would become a network packet.
 _BLOCKS = rf"""{SUM}
 part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
 least() {{ echo $(($1 < $2 ? $1 : $2)); }}
@@ -94,7 +94,7 @@ for old; do
     number=$((number + batch))
   done
 done
-) 2>/dev/null | dd obs=16384
+) 2>/dev/null | {join_writes(16384)}
 """
 
 _PATCH = rf"""
