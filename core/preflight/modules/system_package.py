@@ -12,7 +12,7 @@
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
 of them, or alone. Unlike a plain `apt install`, the task does not install packages that are merely
-recommended. With apt, the task's result names them, so that you can add those that you need.
+recommended. With apt, the report names them, so that you can add those that you need.
 
 ## Keep a version
 
@@ -96,6 +96,7 @@ from preflight.modules.support.params import (
 )
 from preflight.modules.support.script_output import NO_TOOL, error_summary, expect, fields
 from preflight.modules.transfers.content import content_at, put_content
+from preflight.plan.review import LEFT_OUT
 from preflight.project.settings import Duration, parse_duration
 from preflight.warnings import NamedWarning, Warn
 
@@ -348,7 +349,7 @@ def _resolved(params: SystemPackageParams, state: PackageState) -> SystemPackage
 def _left_out(state: PackageState) -> str:
     if not state.recommended:
         return ""
-    return f"; recommended, but left out: {truncate(', '.join(state.recommended), 120)}"
+    return f"; {LEFT_OUT}{truncate(', '.join(state.recommended), 120)}"
 
 
 def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Change]:

@@ -64,8 +64,22 @@ def lint_playbook(
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
         yield from map(task.warning, _login_environment(task))
+        if _reboots_when_required(task, playbook):
+            continue
         if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
             yield from map(task.warning, lint(task))
+
+
+def _reboots_when_required(task: TaskSpec, playbook: Playbook) -> bool:
+    """Return whether a reboot depends only on the file that it would look for anyway."""
+    if task.module != "reboot" or task.on_change:
+        return False
+    return all(
+        read.module == "stat"
+        and read.params.get("path") in ("/run/reboot-required", "/var/run/reboot-required")
+        for read in playbook.tasks
+        if read.key in task.reads
+    )
 
 
 def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:

@@ -8,7 +8,7 @@ from itertools import groupby, islice, takewhile
 from typing import NamedTuple
 
 from preflight.events import Change
-from preflight.plan.review import NOT_CHECKED_YET
+from preflight.plan.review import LEFT_OUT, NOT_CHECKED_YET
 from preflight.text import format_bytes
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.views.diff import around_difference, count_changes, diff_lines
@@ -137,6 +137,8 @@ class ChangeText:
         if note := sample_note(comparison):
             self._layout.is_shortened = True
             lines = self._layout.with_note(lines, note) if lines else lines
+        for packages in _recommended_packages(task):
+            lines += self._layout.wrap(LEFT_OUT + packages, "muted")
         return lines + _indented(exception_lines(comparison, self._limits.exceptions))
 
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
@@ -268,6 +270,16 @@ def _finding(group: Difference) -> str:
         return ""
     subject, _, rest = group.message.partition(": ")
     return one_line(rest if rest and group.own_name.endswith(f" {subject}") else group.message)
+
+
+def _recommended_packages(task: UserTask) -> list[str]:
+    """Return the lists of packages that apt has left out. A built-in action needs none of them."""
+    lists = (
+        one_line(group.message.partition(LEFT_OUT)[2])
+        for group in task.groups
+        if group.module == "system_package" and not (task.is_action or group.has_no_diff)
+    )
+    return list(dict.fromkeys(filter(None, lists)))
 
 
 def _script_lines(group: Difference) -> list[str]:
