@@ -114,6 +114,7 @@ class Warn(StrEnum):
     AUTOLOGIN_MAY_FAIL = auto()
     BACKGROUND_PROCESS_KILLED = auto()
     CONDITION_NOT_EVALUATED = auto()
+    CONSOLE_SIGNED_IN = auto()
     FIREWALL_INACTIVE = auto()
     FIREWALL_SETTINGS_LOST = auto()
     FIREWALL_WIDE_OPEN = auto()

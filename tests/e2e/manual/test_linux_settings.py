@@ -13,7 +13,7 @@ from tests.support.waiting import TIMEOUT_S
 
 pytestmark = needs_namespaces
 
-SYSCTL, LOCALE, MOUNT = blocks("docs/guides/linux-settings.md", "yaml")
+SYSCTL, LOCALE, MOUNT, UPDATER = blocks("docs/guides/linux-settings.md", "yaml")
 JOIN = """
 import ctypes, os
 for kind in ("net", "mnt"):
@@ -100,3 +100,10 @@ def test_mount(machine):
     assert (machine.kiosk.etc / "fstab").read_text() == comment + line
     machine.run("umount /srv/films")
     machine.preflight(with_disk("second"), "check", "--exit-code", code=4)
+
+
+def test_updater_recipe_leaves_the_account_its_folders(machine):
+    machine.run("mount -t tmpfs -o mode=755 tmpfs /home; useradd -lm kiosk")
+    machine.converge(UPDATER)
+    assert machine.run("find /home/kiosk ! -user kiosk") == ""
+    assert machine.run("readlink /etc/systemd/user/update-notifier-release.path") == "/dev/null"

@@ -105,6 +105,56 @@ def use_display_manager(kiosk, name):
     link.symlink_to(f"/lib/systemd/system/{name}.service")
 
 
+TTY1 = "getty@tty1.service.d/autologin.conf"
+
+
+def configure_consoles(kiosk, options_by_file):
+    for name, options in options_by_file.items():
+        text = f"[Service]\nExecStart=\nExecStart=-/sbin/agetty {options} %I\n"
+        kiosk.create({f"etc/systemd/system/{name}": text})
+    kiosk.write("linux-autologin", {"username": "games"})
+
+
+@pytest.mark.parametrize(
+    ("manager", "file", "options"),
+    [
+        ("lightdm", TTY1, "--autologin pi"),
+        ("gdm3", "getty@.service.d/all.conf", "--noclear \\\n --autologin=pi"),
+        ("", "getty@tty1.service.d/override.conf", "-a pi"),
+        ("", "serial-getty@ttyS0.service", "--autologin 'pi'"),
+    ],
+)
+def test_autologin_gives_the_task_that_ends_another_sign_in(kiosk, manager, file, options):
+    if manager:
+        use_display_manager(kiosk, manager)
+    configure_consoles(kiosk, {file: options})
+    output = " ".join(kiosk.preflight("apply", 0).split())
+    task = re.search(r" pi still signs in .*? add the task '(.*?)'", output)[1]
+    assert options in (kiosk.etc / "systemd/system" / file).read_text()
+    play = kiosk.folder / "play.yml"
+    play.write_text(play.read_text().replace("tasks:\n", f"tasks:\n  - {task}\n"))
+    assert "console_signed_in" not in kiosk.preflight("apply", 0)
+
+
+@pytest.mark.parametrize(
+    ("manager", "files"),
+    [
+        ("", {TTY1: "--autologin pi"}),  # the action replaces it
+        ("lightdm", {TTY1: "--autologin games"}),
+        ("lightdm", {TTY1: "\n#ExecStart=agetty --autologin pi"}),
+        ("lightdm", {TTY1: "--autologin pi", "getty@tty1.service.d/later.conf": ""}),
+        ("lightdm", {f"{TTY1}.old": "--autologin pi"}),
+        ("lightdm", {"getty@tty2.service.d/masked.conf": "--autologin pi"}),
+    ],
+)
+def test_autologin_does_not_warn_of_a_harmless_console(kiosk, manager, files):
+    if manager:
+        use_display_manager(kiosk, manager)
+    (kiosk.etc / "systemd/system/getty@tty2.service").symlink_to("/dev/null")
+    configure_consoles(kiosk, files)
+    assert "console_signed_in" not in kiosk.preflight("check", 0)
+
+
 def test_autologin_makes_the_display_manager_start_at_boot(kiosk):
     use_display_manager(kiosk, "lightdm")
     default = kiosk.etc / "systemd/system/default.target"
@@ -180,6 +230,48 @@ def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> No
         assert policies["policies"]["TranslateEnabled"] is False
         assert policies["policies"]["OverrideFirstRunPage"] == ""
         assert policies["policies"]["Permissions"] == {"Autoplay": {"Default": "allow-audio-video"}}
+
+
+def test_firefox_is_kept_out_of_its_troubleshooting_mode(kiosk):
+    kiosk.program("firefox", f"echo $MOZ_DISABLE_AUTO_SAFE_MODE >shown; {END_LAUNCHER}")
+    kiosk.write("linux-browser", {"url": "page", "package": "", "browser": "firefox"})
+    kiosk.preflight("apply", 0)
+    kiosk.run("sh", "/etc/preflight/browser.sh")
+    assert (kiosk.folder / "shown").read_text() == "1\n"
+
+
+@pytest.mark.parametrize(
+    ("action", "inputs"),
+    [
+        ("linux-browser", {"url": "page", "package": ""}),
+        ("linux-app", {"name": "show", "username": "games", "command": "sleep"}),
+    ],
+)
+def test_welcome_screens_of_gnome_are_turned_off(kiosk, action, inputs):
+    kiosk.create({"share/glib-2.0/schemas/org.gnome.shell.gschema.xml": ""})
+    kiosk.program("glib-compile-schemas", 'cat "$1"/*.override >/srv/compiled')
+    kiosk.converge(action, inputs)
+    assert "welcome-dialog-last-shown-version" in (kiosk.folder / "srv/compiled").read_text()
+    for wizard in ("first", "upgrade"):
+        unit = kiosk.etc / f"systemd/user/gnome-initial-setup-{wizard}-login.service"
+        assert unit.readlink() == Path("/dev/null")
+
+
+def test_report_names_the_packages_that_apt_only_recommends(kiosk, archive):
+    archive.publish("pfone", "1.0", Recommends="pfextra")
+    kiosk.create({"play.yml": "tasks: [{system_package: {packages: [pfone]}}]"})
+    for command in ("check", "apply"):
+        assert "recommended, but left out: pfextra" in kiosk.preflight(command, 0)
+
+
+@pytest.mark.parametrize(
+    ("path", "warns"), [("/var/run/reboot-required", False), ("/srv/own-flag", True)]
+)
+def test_reboot_may_depend_on_the_systems_own_request(kiosk, path, warns):
+    tasks = [{"stat": {"path": path}, "register": "flag"}, {"reboot": {}, "when": "flag.exists"}]
+    settings = "warnings: {on_change_without_restart: error}"
+    kiosk.create({"play.yml": json.dumps({"tasks": tasks}), "preflight.yml": settings})
+    kiosk.preflight("validate", 2 if warns else 0)
 
 
 POLICIES_OF_0_6 = """{"policies": {

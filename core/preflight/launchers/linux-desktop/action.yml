@@ -154,6 +154,38 @@ tasks:
           command -v unclutter-xfixes || command -v unclutter && exit
           echo "preflight-missing: pointer_stays_visible: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
 
+  - name: Turn off GNOME's welcome screens
+    when: not screen # linux-screen shows nothing that they could cover
+    shell:
+      cmd: sh
+      # The same script checks and applies; its argument selects which.
+      unless:
+        - sh
+        - -c
+        - &welcome |
+          mode=$1 schemas=/usr/share/glib-2.0/schemas
+          [ -e $schemas/org.gnome.shell.gschema.xml ] || exit 0
+          missing() {
+            [ ! -e "$1" ] && [ ! -L "$1" ] || return 1
+            [ "$mode" = apply ] || { echo "$1 would be created"; exit 1; }
+            mkdir -p "${1%/*}" || exit 2
+          }
+          umask 022
+
+          # The second wizard is Ubuntu's. It arrives with a new release, so mask it beforehand.
+          for wizard in first-login upgrade-login; do
+            unit=/etc/systemd/user/gnome-initial-setup-$wizard.service
+            ! missing $unit || ln -s /dev/null $unit || exit 2
+          done
+          tour=$schemas/90_preflight.gschema.override
+          if missing $tour; then
+            printf '%s\n' '[org.gnome.shell]' "welcome-dialog-last-shown-version='999'" >$tour.new &&
+              mv $tour.new $tour && glib-compile-schemas $schemas || { rm -f $tour; exit 2; }
+          fi
+        - sh
+        - check
+      args: [-c, *welcome, sh, apply]
+
   - name: Write the session script
     file: {dest: /etc/preflight/session.sh, src: session.sh}
 

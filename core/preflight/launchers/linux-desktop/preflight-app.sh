@@ -263,6 +263,8 @@ exec_in_folder() {
   # Nobody reads the terminal, so ask for neither colours nor a pager.
   export TERM=dumb NO_COLOR=1 PAGER=cat
   export PYTHONUNBUFFERED=1 # behind a pipe, or if there is no terminal
+  # Firefox counts a quick restart as a crash, and after a few it refuses to start normally.
+  export MOZ_DISABLE_AUTO_SAFE_MODE=1
   [ ! -e "$app/environment" ] || . "$app/environment"
   exec "$@"
 }
@@ -479,11 +481,12 @@ rotate_log() {
 }
 
 # dd passes output on at once, even without a newline, and returns after 1 MB at most.
+# Without notrunc, the dd of uutils empties the log when its input ends.
 write_log() {
   file=$state/$name.log
   while true >>"$file"; do
     [ "$(stat -c %s "$file")" -lt $LOG_BYTES ] || rotate_log
-    case $({ LC_ALL=C dd bs=4000 count=250 >>"$file"; } 2>&1) in '0+0 records in'*) return ;; esac
+    case $({ LC_ALL=C dd bs=4000 count=250 conv=notrunc >>"$file"; } 2>&1) in '0+0 records in'*) return ;; esac
   done
   cat >/dev/null # the app must run even without a log
 }

@@ -179,17 +179,6 @@ tasks:
             file=$folder/policies/managed/preflight.json
             if missing $file; then write $file '{"TranslateEnabled": false}'; fi
           done
-
-          schemas=/usr/share/glib-2.0/schemas
-          [ -e $schemas/org.gnome.shell.gschema.xml ] || exit 0
-          unit=/etc/systemd/user/gnome-initial-setup-first-login.service
-          ! missing $unit || ln -s /dev/null $unit || exit 2
-          tour=$schemas/90_preflight.gschema.override
-          if missing $tour; then
-            write $tour "[org.gnome.shell]
-          welcome-dialog-last-shown-version='999'"
-            glib-compile-schemas $schemas || { rm $tour; exit 2; }
-          fi
         - sh
         - check
       args: [-c, *welcome, sh, apply]
