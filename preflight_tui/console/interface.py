@@ -15,6 +15,7 @@ from textual.dom import DOMNode
 from preflight_tui.console.cursor import Cursor
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.feed.bridge import Bridge
+from preflight_tui.console.pictures.graphics import Graphics
 from preflight_tui.console.trail import Trail
 from preflight_tui.views.detail import Order
 from preflight_tui.views.parts import Parts
@@ -72,6 +73,7 @@ class Console(App[int]):
     store: Store
     bridge: Bridge
     options: Options
+    graphics: Graphics
     at_home: bool
     """Whether the project is displayed instead of a run."""
     key_overrides: dict[str, str]

@@ -18,20 +18,36 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
+from rich.console import RenderableType
+from textual._compositor import ChopsUpdate
 from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.driver import Driver
 from textual.events import Key
-from textual.geometry import Size
+from textual.geometry import Region, Size
 from textual.keys import Keys
+from textual.message import Message
 from textual.screen import Screen
+
+from preflight_tui.console.pictures.graphics import Graphics
 
 _ESCAPE = "\x1b"
 # After Escape, these begin a longer sequence, or mean Shift+Tab or a word editing key.
 _SEQUENCE_CHARACTERS = "[O_\t\x7fbf"
-# Replies to the wall's queries: device attributes, cell size, Kitty graphics and its terminator.
-_TERMINAL_REPLY = re.compile(r"\x1b(\[\?[\d;]+c|\[6;\d+;\d+t|_Gi=\d+;OK|\\)")
+# Replies to the queries about graphics: features and limits, the cell size, and Kitty's.
+_REPLY_START = re.compile(r"\x1b(\[\?\d\d?[;c]|\[6;\d+;|_G)")
+_PARTIAL_REPLY = re.compile(r"\x1b(\[[?\d;]{,200}|_G[ -~]{,200}\x1b?)")
+_REPLY = re.compile(r"\x1b(\[[?\d;]+[cSt]|_G.*\x1b\\)")
+_WRITE_SIZE = 8192  # Python can lose parts of a larger write to a Windows console
 _POLL_S = 0.1
+
+
+class TerminalReply(Message):
+    """The terminal's answer to a query about graphics."""
+
+    def __init__(self, text: str) -> None:
+        super().__init__()
+        self.text = text
 
 
 class InputParser(XTermParser):
@@ -39,10 +55,27 @@ class InputParser(XTermParser):
 
     Textual reports it only before a letter, as Alt+letter, which ``KeyQueue`` splits. Escape
     followed by Enter would otherwise confirm the dialog that the operator meant to dismiss.
+
+    It also collects the terminal's replies, which Textual would report as keys.
     """
 
+    _reply = ""
+
+    def feed(self, data: str) -> Iterable[Message]:
+        for character in data or [""]:  # nothing means the end of the input
+            longer = self._reply + character
+            if self._reply and (_PARTIAL_REPLY.fullmatch(longer) or _REPLY.fullmatch(longer)):
+                self._reply = longer
+            else:
+                self._reply = ""
+                yield from super().feed(character)
+            if _REPLY.fullmatch(self._reply):
+                yield TerminalReply(self._reply)
+                self._reply = ""
+
     def _sequence_to_key_events(self, sequence: str, alt: bool = False) -> Iterable[Key]:
-        if _TERMINAL_REPLY.fullmatch(sequence):  # too late for its query; not the operator's keys
+        if _REPLY_START.fullmatch(sequence):
+            self._reply = sequence
             yield Key(Keys.Ignore, sequence)
             return
         if (
@@ -128,10 +161,14 @@ else:
 
 
 class AppAdapter(App[int]):
-    """Adds the input parser, crash reports without secrets, raw output and a mouse switch."""
+    """Adds the input parser, crash reports without secrets, graphics and a mouse switch."""
 
     crash_report: Path | None = None
     """The file that receives the traceback of an unhandled exception."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.graphics = Graphics(self, self.write_to_terminal)
 
     def get_driver_class(self) -> type[Driver]:
         """Return this platform's terminal driver."""
@@ -139,8 +176,31 @@ class AppAdapter(App[int]):
 
     def write_to_terminal(self, sequence: str) -> None:
         """Send a control sequence through the driver, so that it cannot split a frame."""
-        if sequence and self._driver is not None:
-            self._driver.write(sequence)
+        if self._driver is not None:
+            for start in range(0, len(sequence), _WRITE_SIZE):
+                self._driver.write(sequence[start : start + _WRITE_SIZE])
+
+    def on_terminal_reply(self, reply: TerminalReply) -> None:
+        self.graphics.take_reply(reply.text)
+
+    def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
+        """Follow a frame with the graphics. No public hook says what the frame has repainted."""
+        super()._display(screen, renderable)  # pyright: ignore[reportUnknownMemberType]
+        if renderable is None or self._batch_count or not self._running:
+            return
+        if self.graphics.is_in_use:
+            repainted = [self.size.region]
+            if isinstance(renderable, ChopsUpdate):
+                repainted = [Region(x, y, end - x, 1) for y, x, end in renderable.spans]
+            self.graphics.draw(repainted)
+
+    @property
+    def _background_screens(self) -> list[Screen[object]]:
+        """Textual would repaint the whole wall, and so resend it, for each change behind it."""
+        stack = self.screen_stack
+        if stack and stack[-1].is_modal and stack[-1].styles.background.a == 1:
+            return []
+        return super()._background_screens  # pyright: ignore[reportUnknownMemberType, reportUnknownVariableType]
 
     def forget_screen(self, name: str) -> None:
         """Uninstall a screen even if it is displayed, so that it is removed when it is replaced."""

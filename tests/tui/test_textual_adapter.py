@@ -89,12 +89,28 @@ def test_escape_before_a_key_is_preserved(text, keys):
         assert [event.key for event in events] == keys.split()
 
 
-@pytest.mark.parametrize("reply", ["\x1b[?62;4c", "\x1b[6;20;10t", "\x1b_Gi=1;OK\x1b\\"])
+@pytest.mark.parametrize(
+    "reply",
+    [
+        "\x1b[?6c",
+        "\x1b[?62;4c",
+        "\x1b[?64;1;2;4;6;9;15;16;17;18;21;22;28;29c",  # longer than any that Textual waits for
+        "\x1b[6;20;10t",
+        "\x1b[?2;0;1000;1000S",
+        "\x1b_Gi=1;OK\x1b\\",
+        "\x1b_Gi=1;ENOTSUPPORTED:cannot accept a query of this kind\x1b\\",
+    ],
+)
 def test_late_reply_to_a_graphics_query_is_not_typed(reply):
     for reads in ([reply], reply):
         parser = textual_adapter.InputParser()
-        events = [event for data in (*reads, "q", "") for event in parser.feed(data)]
-        assert [event.key for event in events] == ["q"]
+        answer, key = [event for data in (*reads, "q", "") for event in parser.feed(data)]
+        assert (answer.text, key.key) == (reply, "q")
+
+
+def test_keys_work_after_half_a_reply():
+    events = textual_adapter.InputParser().feed("\x1b[?62;q\x1b[6;5~")
+    assert [event.key for event in events] == ["q", "ctrl+pagedown"]
 
 
 def test_pasted_text_is_not_split_into_keys():

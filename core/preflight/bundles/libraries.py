@@ -32,7 +32,6 @@ _CONTROLLER_ONLY = (
     "pyfastcdc",
     "pywinrm",
     "requests",
-    "textual-image",
     "tzdata",
     "xxhash",
 )

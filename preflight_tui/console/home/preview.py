@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import os
-from contextlib import suppress
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from textual.app import ComposeResult
 from textual.containers import Container, Horizontal
@@ -18,7 +16,7 @@ from preflight_tui.console.home.details import with_remedies
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.list_pane import ListPane
-from preflight_tui.console.panes.picture import Picture, Pixels, read_pixels
+from preflight_tui.console.panes.picture import Picture, fitted, has_colours, read_picture
 from preflight_tui.views import fleet
 from preflight_tui.views.diff import diff_lines
 from preflight_tui.views.own_scripts import describe_file
@@ -26,6 +24,9 @@ from preflight_tui.views.parts import Parts, label
 from preflight_tui.views.recent_runs import RecentRun, recent_runs
 from preflight_tui.views.sanitize import plain, plain_output
 from preflight_tui.views.target_facts import cause_lines, fact_lines
+
+if TYPE_CHECKING:
+    from PIL.Image import Image
 
 _SETTLE_S = 0.08  # moving through the list reads no files
 _MAX_DIFF_LINES = 300
@@ -66,21 +67,17 @@ class Extras(NamedTuple):
     """What has to be read from files."""
 
     changes: dict[PendingTask, list[Change]] = {}  # noqa: RUF012  # never modified
-    pixels: Pixels = ()
+    image: Image | None = None
+    image_lines: int = 0
 
 
 def read_extras(home: Session, status: TargetStatus, picture: tuple[int, int]) -> Extras:
     """Read a target's pending diffs, and its screenshot for an area of ``picture`` cells."""
-    pixels: Pixels = ()
-    if (
-        not home.app.options.ascii
-        and "NO_COLOR" not in os.environ
-        and status.host.name in home.shots
-        and not home.shots[status.host.name].error
-    ):
-        with suppress(ImportError, OSError, SyntaxError, ValueError):  # a bundle has no Pillow
-            pixels = read_pixels(home.gallery.image_path(status.host.name), *picture)
-    return Extras(pending_changes(home.folder, status), pixels)
+    shot, image = home.shots.get(status.host.name), None
+    if shot and not shot.error and has_colours(home.app):
+        image = read_picture(home.gallery.image_path(status.host.name), picture[0])
+    lines = fitted(image, picture).height if image else 0
+    return Extras(pending_changes(home.folder, status), image, lines)
 
 
 class Preview(Horizontal):
@@ -132,7 +129,7 @@ class Preview(Horizontal):
         previous, self._status, self._room = self._status, status, room
         if previous is None or previous.host.name != status.host.name:
             # An empty frame of the same size keeps the text still until the picture is read.
-            self._extras = Extras(pixels=(b"",) * len(self._extras.pixels))
+            self._extras = Extras(image_lines=self._extras.image_lines)
             self._detail.action_edge(-1)
         if self._read_for != (status, room.picture, home.gallery_version):
             self._read_for = status, room.picture, home.gallery_version
@@ -169,10 +166,10 @@ class Preview(Horizontal):
 
     def _show_side(self, home: Session, status: TargetStatus, room: Room) -> int:
         """Show the picture and the recent runs, as far as they fit. Return their width."""
-        now, pixels, shot = home.now(), self._extras.pixels, home.shots.get(status.host.name)
+        now, lines, shot = home.now(), self._extras.image_lines, home.shots.get(status.host.name)
         needs_width = room.width < _MEDIUM and condition_of(status).is_down  # for cause and log
-        has_picture = bool(shot and pixels) and not needs_width
-        is_stacked = room.preview_height - len(pixels) // 2 - _BORDERS >= _RUNS_HEIGHT
+        has_picture = bool(shot and lines) and not needs_width
+        is_stacked = room.preview_height - lines - _BORDERS >= _RUNS_HEIGHT
         has_room = room.width >= (_MEDIUM if is_stacked or not has_picture else _WIDE)
         self._runs = recent_runs(status, home.overview.runs, now) if has_room else []
         self._history.display = bool(self._runs)
@@ -183,7 +180,8 @@ class Preview(Horizontal):
             self._picture.frame("Screen", f"blank · {age}" if shot.flat_colour else age)
         self._picture.display = has_picture
         self._picture.set_class(not (is_stacked and self._runs), "-tall")
-        self._picture.show(pixels)
+        self._picture.set_lines(lines)
+        self._picture.show(self._extras.image)
         picture_width = room.picture[0] + _BORDERS
         if self._picture.styles.width is None or self._picture.styles.width.value != picture_width:
             self._picture.styles.width = picture_width

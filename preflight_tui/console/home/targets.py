@@ -239,7 +239,7 @@ class TargetsScreen(HomeScreen):
     def action_screens(self) -> None:
         """Open the thumbnail wall for the chosen targets."""
         home = self.home
-        if find_spec("textual_image") is None:  # as in a bundle
+        if find_spec("PIL") is None:  # as in a bundle
             self.notify("Screenshots need a full installation of preflight-tui.")
             return
         from preflight_tui.console.home.wall import WallScreen  # slow import

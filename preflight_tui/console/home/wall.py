@@ -18,6 +18,7 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import Grid
+from textual.geometry import Offset, Region, Size
 
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.external import open_on_desktop
@@ -27,10 +28,13 @@ from preflight_tui.console.home.live import WallHealth
 from preflight_tui.console.home.menu import open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_schedule import Rounds
-from preflight_tui.console.home.wall_tile import Box, Tile
+from preflight_tui.console.home.wall_tile import Tile
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
 from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
+from preflight_tui.console.panes.picture import pixels_per_cell, read_picture
+from preflight_tui.console.pictures.content import find_content
+from preflight_tui.console.pictures.support import CHOICES, VARIABLE
 from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views import fleet
 from preflight_tui.views.parts import Item, Parts
@@ -41,7 +45,6 @@ _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
 _LABEL_MARGIN = 7  # the corners of a frame, and the spaces around and between its labels
-_PIXELS_PER_COLUMN = 16
 _TICK_S = 1.0
 _REST_S, _FAILING_REST_S = 10.0, 30.0
 
@@ -51,6 +54,7 @@ class WallScreen(Dialog[None]):
 
     ALLOW_SELECT = False
     BINDINGS: ClassVar[list[BindingType]] = bindings("wall")
+    HELP_NOTE = f"If the pictures look wrong, set {VARIABLE} to one of: {', '.join(CHOICES)}."
     DEFAULT_CSS = """
     WallScreen { background: $background; }
     WallScreen Grid { height: 1fr; }
@@ -66,7 +70,7 @@ class WallScreen(Dialog[None]):
         self._order: list[str] = []
         self._chosen = ""  # until the operator chooses, the worst is selected
         self._enlarged = False
-        self._part: Box | None = None  # what fits of a picture at full size
+        self._centre: Offset | None = None  # the pixel to look at, at full size
         self._blank: set[str] = set()
         self._tried_at: dict[str, float] = {}
         # Machines that fail have their own rounds, so that their timeouts delay no other.
@@ -176,7 +180,7 @@ class WallScreen(Dialog[None]):
 
     async def on_mouse_down(self, event: events.MouseDown) -> None:
         """Select a tile, or enlarge the selected one."""
-        if event.time - self._toggled_at < self.app.CLICK_CHAIN_TIME_THRESHOLD:
+        if event.time - self._toggled_at < self._home.app.CLICK_CHAIN_TIME_THRESHOLD:
             return  # the rest of a double click would undo its first half
         for name, tile in zip(self._page(), self.query(Tile), strict=False):
             if event.screen_offset in tile.region:
@@ -197,7 +201,7 @@ class WallScreen(Dialog[None]):
 
     async def action_enlarge(self) -> None:
         """Switch between the wall and the selected screen alone."""
-        self._chosen, self._enlarged, self._part = self.selected, not self._enlarged, None
+        self._chosen, self._enlarged, self._centre = self.selected, not self._enlarged, None
         await self._show()
 
     def action_menu(self) -> None:
@@ -218,30 +222,39 @@ class WallScreen(Dialog[None]):
         """Open the picture in the desktop's viewer, or else pixel for pixel in the terminal."""
         self._chosen = self.selected
         shot = self._home.shots.get(self.selected)
+        path = self._home.gallery.image_path(self.selected)
         if shot is None or shot.error:
             self.notify("There is no picture to open.")
         elif self._part:
-            self._part = None
-        elif await open_on_desktop(self._home.gallery.image_path(self.selected)):
+            self._centre = None
+        elif await open_on_desktop(path):
             self.notify("Opened in your picture viewer.", timeout=2)
-        else:
-            self._look_at(shot.width // 2, shot.height // 2)
+        elif image := await asyncio.to_thread(read_picture, path):
+            self._centre = await asyncio.to_thread(find_content, image, self._window)
         await self._show()
 
-    def _look_at(self, x: int, y: int) -> None:
-        """Show the part of the picture around a pixel."""
+    @property
+    def _window(self) -> Size:
+        """The pixels that fit at full size."""
+        cell = pixels_per_cell(self._home.app)
+        columns, lines = max(1, self.size.width - 2), max(1, self._grid_height - 2)
+        return Size(columns * cell.width, lines * cell.height)
+
+    @property
+    def _part(self) -> Region | None:
+        """What is in view of a picture at full size."""
         shot = self._home.shots.get(self.selected)
-        if shot is not None:
-            width = max(1, min(shot.width, self.size.width - 2))
-            height = max(1, min(shot.height, (self._grid_height - 2) * 2))
-            left = max(0, min(x - width // 2, shot.width - width))
-            top = max(0, min(y - height // 2, shot.height - height))
-            self._part = left, top, left + width, top + height
+        if self._centre is None or shot is None:
+            return None
+        whole = Region(0, 0, max(1, shot.width), max(1, shot.height))
+        (x, y), (width, height) = self._centre, self._window
+        part = Region(x - width // 2, y - height // 2, width, height)
+        return part.translate_inside(whole).intersection(whole)
 
     async def action_back(self) -> None:
         """Return to the wall, or close it, which cancels any capture."""
         if self._part:
-            self._part = None
+            self._centre = None
             await self._show()
         elif self._enlarged:
             await self.action_enlarge()
@@ -259,10 +272,9 @@ class WallScreen(Dialog[None]):
         await self.tick()
 
     async def _move(self, across: int, down: int) -> None:
-        if self._part:
-            left, top, right, bottom = self._part
-            x, y = left + right + across * (right - left), top + bottom + down * (bottom - top)
-            self._look_at(x // 2, y // 2)
+        if part := self._part:  # by half a window
+            step = (1 + across) * part.width // 2, (1 + down) * part.height // 2
+            self._centre = part.offset + step
         elif self._order:
             index = self._order.index(self.selected) + across + down * self._page_shape()[0]
             self._chosen = self._order[max(0, min(index, len(self._order) - 1))]
@@ -310,12 +322,12 @@ class WallScreen(Dialog[None]):
     async def _show_tile(self, tile: Tile, name: str, width: int) -> None:
         shot, age = self._home.shots.get(name), ""
         if shot is None:
-            await tile.show("capturing..." if name in self._busy else "not captured")
+            tile.show_message("capturing..." if name in self._busy else "not captured")
         elif shot.error:
-            await tile.show(one_line(shot.error))
+            tile.show_message(one_line(shot.error))
         else:
             path = self._home.gallery.image_path(name)
-            await tile.show_file(path, width * _PIXELS_PER_COLUMN, self._part)
+            await tile.show_file(path, width, self._part)
             age = fleet.picture_age(shot.taken_at, self._home.now())
         verdict = with_age(self._verdicts[name], self._targets[name], self._home.now())
         if verdict != self._verdicts[name] and len(verdict.word + age) > width - _LABEL_MARGIN:

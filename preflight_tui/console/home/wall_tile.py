@@ -3,52 +3,37 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import sys
-import time
-from contextlib import suppress
-from importlib import import_module
 from pathlib import Path
 
-from PIL import Image
-from textual.containers import Container
-from textual.content import Content
-from textual.widget import Widget
-from textual.widgets import Static
+from rich.cells import cell_len
+from textual.geometry import Region
+from textual.strip import Strip
 
-from preflight.system.terminal import flush_input
-from preflight_tui.console.interface import Console, console
+from preflight_tui.console.interface import console
+from preflight_tui.console.panes.base import wrap
+from preflight_tui.console.panes.picture import Picture, read_picture
 from preflight_tui.views.cells import abbreviate
+from preflight_tui.views.parts import text_of
 from preflight_tui.views.sanitize import plain
 from preflight_tui.views.states import ascii_symbols
 from preflight_tui.views.verdict import Verdict
 
-Box = tuple[int, int, int, int]
-_LATE_REPLY_S = 0.5
 _TITLE_MARGIN = 8  # the frame's corners and the symbol
 
 
-class Tile(Container):
+class Tile(Picture):
     """Redraws only what has changed, so that a refresh does not flicker."""
 
     DEFAULT_CSS = """
-    Tile {
-        border: round $frame;
-        border-title-color: $foreground;
-        border-subtitle-color: $quiet;
-        align: center middle;
-    }
+    Tile { height: 100%; content-align-vertical: middle; border-title-style: none; }
     Tile.warning { border: round $warning; border-subtitle-color: $warning; }
     Tile.error { border: round $error; border-subtitle-color: $error; }
     Tile.selected { border: heavy $primary; border-title-style: bold reverse; }
     Tile.tile.-ascii { border: ascii $frame; }
-    Tile .picture { width: auto; height: auto; }
-    Tile Static { color: $quiet; text-align: center; max-height: 100%; }
     """
 
-    _body: Image.Image | str = ""
+    _message = ""
     _source: object = None
-    _labels: tuple[str, str] = ("", "")
 
     def label(self, name: str, verdict: Verdict, age: str, width: int, *, selected: bool) -> None:
         """Write on the frame, which is ``width`` cells wide."""
@@ -58,61 +43,38 @@ class Tile(Container):
         word = "" if verdict.style == "ok" else verdict.word  # the tick says it
         gap = " · " if len(word + age) < width - _TITLE_MARGIN else " "
         labels = f"{symbol} {name}", (" " if is_ascii else gap).join(filter(None, [word, age]))
-        if labels != self._labels:
-            self._labels = labels
-            self.border_title, self.border_subtitle = map(Content, labels)
+        self.frame(*labels)
         classes = {"tile", verdict.style, "selected" * selected, "-ascii" * is_ascii} - {""}
         if classes != self.classes:
             self.set_classes(classes)
 
-    async def show(self, body: Image.Image | str) -> None:
-        """Show a picture, or a message in its place."""
-        if body != self._body and self.is_attached:
-            if isinstance(body, str):
-                widget: Widget = Static(body, markup=False)
-            else:
-                widget = _picture(console(self), body).add_class("picture")
-            async with self.batch():
-                await self.remove_children()
-                await self.mount(widget)
-        self._body, self._source = body, None
+    def show_message(self, message: str) -> None:
+        """Show a message in place of the picture."""
+        if message != self._message:
+            self._message, self._source = message, None
+            self.show(None)
+            self.refresh()
 
-    async def show_file(self, path: Path, pixels: int, part: Box | None) -> None:
-        """Show a PNG file, or a ``part`` of it, at most ``pixels`` wide and high."""
+    async def show_file(self, path: Path, columns: int, part: Region | None) -> None:
+        """Show a PNG file in at most ``columns``, or a ``part`` of it at true scale."""
         try:
-            source = path, (await asyncio.to_thread(path.stat)).st_mtime_ns, pixels, part
-            if source != self._source:
-                await self.show(await asyncio.to_thread(_thumbnail, path, pixels, part))
-                self._source = source
-        except (OSError, SyntaxError, ValueError):
-            await self.show("cannot show the picture")
+            source = path, (await asyncio.to_thread(path.stat)).st_mtime_ns, columns, part
+        except OSError:
+            source = path
+        if source == self._source:
+            return
+        image = await asyncio.to_thread(read_picture, path, 0 if part else columns, part)
+        if image is None:
+            self.show_message("cannot show the picture")
+        elif self.is_attached:
+            self._message, self._source = "", source
+            self.show(image, is_true_scale=part is not None)
 
-
-def _thumbnail(path: Path, pixels: int, part: Box | None) -> Image.Image:
-    with Image.open(path, formats=["PNG"]) as whole:
-        image = whole.crop(part)
-    image.thumbnail((pixels, pixels))
-    return image.convert("RGB")
-
-
-def _detect_graphics(app: Console) -> None:
-    """Import textual-image, which queries the terminal, while Textual is not reading input."""
-    with app.suspend():
-        with suppress(ValueError):  # a key press garbled the reply; the next import asks again
-            import_module("textual_image.widget")
-        if "SSH_CONNECTION" in os.environ:  # a late reply would act as key presses
-            time.sleep(_LATE_REPLY_S)
-        flush_input()
-
-
-def _picture(app: Console, image: Image.Image) -> Widget:
-    """Return a widget that draws with Sixel, Kitty graphics, half blocks or shades."""
-    if "textual_image.widget" not in sys.modules and not app.is_headless:
-        if os.isatty(1) and not all(os.get_terminal_size(1)):  # textual-image divides by it
-            return Static("the terminal has no size: set one with stty", markup=False)
-        _detect_graphics(app)
-    from textual_image import widget
-
-    if "NO_COLOR" in os.environ or app.options.ascii:
-        return widget.UnicodeImage(image)
-    return (widget.HalfcellImage if app.is_headless else widget.Image)(image)
+    def render_line(self, y: int) -> Strip:
+        if not self._message:
+            return super().render_line(y)
+        width, height = self.size
+        lines = wrap([(self._message, "")], max(1, width))
+        row = y - max(0, height - len(lines)) // 2
+        text = text_of(lines[row]).strip() if 0 <= row < len(lines) else ""
+        return self.strip([(" " * ((width - cell_len(text)) // 2) + text, "muted")], width)

@@ -44,6 +44,8 @@ class Dialog(Modal[_Result]):
     """The base of dialogs. The help key works in it, and a click beside it acts like Escape."""
 
     BINDINGS: ClassVar[list[BindingType]] = bindings("dialog")
+    HELP_NOTE: ClassVar[str] = ""
+    """A sentence below the keys in the help."""
 
     def hints(self) -> list[Key]:
         """Return the keys that the help lists."""

@@ -51,6 +51,7 @@ class Section(NamedTuple):
 
     title: str
     rows: list[tuple[Part, str]]
+    note: str = ""
 
 
 class HelpDialog(TextDialog):
@@ -69,7 +70,7 @@ class HelpDialog(TextDialog):
         elif isinstance(screen, BaseScreen):
             self._sections, self._other_sections = self._tab_sections(screen), self._home_sections()
         elif isinstance(screen, Dialog):
-            self._sections = [self._section("here", screen.hints())]
+            self._sections = [self._section("here", screen.hints())._replace(note=screen.HELP_NOTE)]
         else:
             keys = dialog_key("enter", "run the selected entry"), dialog_key("escape", "close")
             self._sections = [self._section("palette", keys)]
@@ -171,6 +172,8 @@ def _lines(section: Section, width: int) -> list[Parts]:
     lines: list[Parts] = [[(section.title, "bold")]]
     for (name, style), text in section.rows:
         lines += wrap([(name, style), (" " * (indent - cell_len(name)) + text, "")], width, indent)
+    if section.note:
+        lines += [[], *wrap([(section.note, "muted")], width)]
     return lines
 
 

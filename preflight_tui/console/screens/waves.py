@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 import io
-import os
 from collections.abc import Iterable
-from contextlib import suppress
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
 from textual.containers import Horizontal, Vertical
 from textual.widget import Widget
 
 from preflight.events import HealthChecked
 from preflight_tui.console.panes.list_pane import ListPane
-from preflight_tui.console.panes.picture import Picture, Pixels, read_pixels
+from preflight_tui.console.panes.picture import Picture, fitted, has_colours, read_picture
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.sanitize import one_line, plain
 from preflight_tui.views.store import Changes
 from preflight_tui.views.waves import VERDICT_STYLES
+
+if TYPE_CHECKING:
+    from PIL.Image import Image
 
 _SIDES = ("before", "after")
 _TEXT_LINES = 6  # of a side's height: two borders, and the verdict
@@ -96,18 +98,20 @@ class WavesScreen(ConsoleScreen):
         size = self.query_one("#sides").size
         is_short = self.has_class("-short")  # the verdict moves into the picture's border
         lines = size.height - (2 if is_short else _TEXT_LINES)
-        can_draw = not self.console_app.options.ascii and "NO_COLOR" not in os.environ
+        room = size.width // 2 - 2, lines
+        can_draw = has_colours(self.console_app) and min(room) > 1
         for side, verdicts in zip(_SIDES, (waves.before, waves.after), strict=True):
             health, title = verdicts.get(target), f"{plain(target)} {side}"
             data = health.picture if health and can_draw else b""
-            pixels = _pixels(data, size.width // 2 - 2, lines)
+            image = _image(data) if data else None
             picture = self.query_one(f"#{side}-picture", Picture)
-            picture.set_class(not pixels, "-hidden")
+            picture.set_class(not image, "-hidden")
             picture.frame(title, _verdict(health)[0][0] if is_short else "")
-            picture.show(pixels)
+            picture.set_lines(fitted(image, room).height if image else 0)
+            picture.show(image)
             pane = self.query_one(f"#{side}", ListPane)
-            pane.set_class(is_short and bool(pixels), "-hidden")
-            pane.frame("" if pixels else title)
+            pane.set_class(is_short and bool(image), "-hidden")
+            pane.frame("" if image else title)
             pane.show([_verdict(health)])
 
 
@@ -118,8 +122,5 @@ def _verdict(health: HealthChecked | None) -> Parts:
 
 
 @lru_cache(maxsize=8)
-def _pixels(png: bytes, columns: int, lines: int) -> Pixels:
-    if png and min(columns, lines) > 1:
-        with suppress(ImportError, OSError, SyntaxError, ValueError):  # a bundle has no Pillow
-            return read_pixels(io.BytesIO(png), columns, lines)
-    return ()
+def _image(png: bytes) -> Image | None:
+    return read_picture(io.BytesIO(png))

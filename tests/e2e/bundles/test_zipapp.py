@@ -102,7 +102,6 @@ def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
         "pyfastcdc",
         "pywinrm",
         "requests",
-        "textual-image",
         "tzdata",
         "xxhash",
     }
