@@ -12,7 +12,7 @@ from preflight_tui.command.shared.flags import add_run_flags
 if TYPE_CHECKING:
     from preflight.request import Request
 
-HELP_FLAGS = ("--probe", "--probe-mode", "--no-ui", "--theme", "--ascii", "--help")
+HELP_FLAGS = ("--probe", "--probe-mode", "--no-ui", "--theme", "--ascii", "--debug", "--help")
 _SCENARIOS = (  # importing them would slow the start
     "green, running, failures, stopping, killed, finished-first, lost, plugins, no-plugins, "
     "hostile, fleet, wire, review"

@@ -161,7 +161,7 @@ async def test_only_a_refused_password_is_asked_for_again(console, reason):
 
 async def test_tabs_and_keys_are_clickable(console):
     async with console(scene_lines("review"), size=(80, 24), user_keys={"help": "f2"}) as ui:
-        await ui.sees("1 Run   2 Output   6 Summary   Review")
+        await ui.sees("1 Run   2 Output   6 Summary   V Review")
         await ui.click("Review")
         await ui.sees("What would change")
         await ui.click("Summary")

@@ -78,7 +78,7 @@ async def test_review_is_preloaded_and_opens_when_the_check_ends(options):
         await console.pilot.resize_terminal(100, 30)
         await console.push([encode(lost).rstrip(b"\n"), last])
         await console.sees("What would change", "[ ]  200  Configuration", "no route to host")
-        await console.sees("Summary   Review", "A apply", "? help  q quit")
+        await console.sees("Summary   V Review", "A apply", "? help  q quit")
         assert "⏎ open" not in console.text  # here Enter applies
         assert {len(line) for line in console.text.split("\n")[3:6]} == {100}
 
