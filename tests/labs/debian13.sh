@@ -1,0 +1,45 @@
+#!/bin/bash
+# Build the "debian13" lab: a Debian 13 file tree with GNOME, labwc, both browsers, uutils and sudo-rs.
+# tests/support/debian13.py starts machines from it. Run it as root on Debian 12 or later.
+set -euo pipefail
+
+packages=(
+  openssh-server sudo sudo-rs rust-coreutils dbus dbus-user-session iproute2 procps curl
+  gnome-shell dconf-cli gjs pipewire wireplumber
+  gstreamer1.0-tools gstreamer1.0-pipewire gstreamer1.0-plugins-good
+  labwc xwayland grim wlopm wlr-randr x11-xserver-utils libgl1-mesa-dri
+  chromium firefox-esr fonts-dejavu-core
+)
+lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13
+root=$lab/root
+
+install_tools() {
+  local tools=(mmdebstrap openssh-client)
+  [ -n "$(apt-get indextargets 'Label: Debian')" ] || apt-get update -qq
+  dpkg -s "${tools[@]}" >/dev/null 2>&1 && return
+  DEBIAN_FRONTEND=noninteractive \
+    apt-get -o DPkg::Lock::Timeout=300 install -qqy --no-install-recommends "${tools[@]}"
+}
+
+# Install Debian 13 into $root, using the host's mirror and proxy settings.
+bootstrap() {
+  local mirror
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+  mmdebstrap --variant=apt --include="${packages[*]}" \
+    --aptopt="$(apt-config dump Acquire::http Acquire::https; echo 'Acquire::Retries "3";')" \
+    --dpkgopt=force-unsafe-io \
+    --dpkgopt='path-exclude=/usr/share/doc/*' \
+    --dpkgopt='path-exclude=/usr/share/man/*/*' \
+    --dpkgopt='path-exclude=/usr/share/locale/*' \
+    trixie "$root" "deb $mirror trixie main"
+}
+
+umask 022
+fingerprint=$(sha256sum <"$0")
+[ "$(cat "$lab/.ready" 2>/dev/null)" != "$fingerprint" ] || exit 0
+
+install_tools
+rm -rf --one-file-system "$lab"
+mkdir -p "$lab"
+bootstrap
+echo "$fingerprint" >"$lab/.ready"
