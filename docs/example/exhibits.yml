@@ -25,6 +25,7 @@ tasks:
 
 health:
   - name: The screen is awake # at night, it goes dark again after five minutes
+    retries: 6 # a minute, for a machine that has just restarted
     shell: {cmd: /usr/local/bin/screen-hours, args: [wake]}
   - {name: Crystal stays up, shell: {cmd: preflight-app, args: [health, crystal]}}
   - {name: Crystal moves, retries: 4, screen: {motion: true}}

@@ -14,6 +14,10 @@ from tests.support.example import ROOT, SECRETS, copy_example
 from tests.support.stub_programs import write_program
 
 EXAMPLE = ROOT / "docs/example"
+XSET = """case $1 in
+  q) if grep -q off "$0.last"; then echo '  Monitor is Off'; fi ;;
+  *) echo "$*" | tee "$0.last" ;;
+esac"""
 
 
 def test_copy_is_valid_without_warnings(tmp_path):
@@ -62,12 +66,13 @@ def test_screen_follows_its_hours(tmp_path, on, off, lit, dark):
     template = (EXAMPLE / "actions/museum/night/screen-hours.sh").read_text("utf-8")
     script = re.sub(
         r"\{\{ screen_(\w+).*", lambda match: {"on": on, "off": off}[match[1]], template
-    )
+    ).replace("/run/", f"{tmp_path}/")
     write_program(tmp_path / "date", 'echo "$NOW"')
-    write_program(tmp_path / "xset", 'echo "$*"')
+    write_program(tmp_path / "xset", XSET)
+    write_program(tmp_path / "pgrep", "exit 1")
     for times, expected in ((lit, "-dpms\n"), (dark, "dpms force off\n")):
         for now in times.split():
-            env = {"PATH": str(tmp_path), "NOW": now}
+            env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "NOW": now}
             command = [shutil.which("sh"), "-c", script]
             assert subprocess.check_output(command, env=env, text=True) == expected, now
 
@@ -79,7 +84,8 @@ def test_a_woken_screen_goes_dark_again(tmp_path):
     script = re.sub(r"\{\{ screen_off.*", "0000", script).replace("/run/", "./")
     write_program(tmp_path / "screen-hours", script)
     write_program(tmp_path / "systemctl", "screen-hours")
-    write_program(tmp_path / "xset", 'echo "$*"')
+    write_program(tmp_path / "xset", XSET)
+    write_program(tmp_path / "pgrep", "exit 1")
 
     def run(command):
         env = {"PATH": f"{tmp_path}:/usr/bin:/bin"}

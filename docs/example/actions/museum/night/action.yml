@@ -17,6 +17,15 @@ tasks:
   - name: Local time
     timezone: {name: "{{ timezone }}"}
 
+  - name: Look for labwc
+    read_only: true
+    register: labwc
+    shell: {script: command -v labwc || true}
+
+  - name: Its tool to switch the screen
+    when: labwc.stdout != ''
+    system_package: {packages: [wlopm]}
+
   - name: Script
     file: {dest: /usr/local/bin/screen-hours, content_template: screen-hours.sh, mode: "0755"}
 
@@ -32,6 +41,7 @@ tasks:
         User=kiosk
         Environment=DISPLAY=:0
         ExecStart=/usr/local/bin/screen-hours
+        SyslogLevel=err
         LogLevelMax=notice
 
   # Every minute instead of twice a day, so the screen is also right after a restart or a touch.
