@@ -16,10 +16,12 @@ The task changes nothing, and is meant for [health checks](../../guides/health.m
 A blank screen always fails. That is a screen of any single colour, apart from a thin edge and a
 pointer.
 
-A browser's error page is not blank, but its content covers at most 3% of the screen. So use
-`min_content: 5%` for a page or film that fills the screen. An exhibit that shows only a logo or a
-line of text would also stay below 5%, so test it with `like` instead. When the task fails, it
-reports the value that it measured.
+A browser's error page is not blank, but it is nearly empty. So use `min_content: 5%` for a page or
+film that fills the screen. The smaller the screen, the more of it an error page covers: Firefox's
+reaches 7% at 800x480. With Firefox, or on a small or scaled screen, use `min_content: 10%`.
+
+An exhibit that shows only a logo or a line of text would also stay below these values, so test it
+with `like` instead. When the task fails, it reports the value that it measured.
 
 Players go black between clips, so the task fails only if every captured frame is bad. It stops
 capturing at the first good frame.
@@ -47,6 +49,7 @@ The task does not notice:
 - wrong or outdated text, or a small dialog over the exhibit;
 - a frozen page (for an animated page, set `motion` to catch this);
 - a panel that is switched off or unplugged, because the picture comes from the computer;
+- one blank monitor beside another that shows something;
 - a desktop wallpaper, or an error page with a large picture, unless you set `like`.
 
 ## Capturing
