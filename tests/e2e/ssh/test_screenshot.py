@@ -65,6 +65,7 @@ async def test_captures_the_kiosk_as_its_user_or_through_sudo(server, tmp_path):
 
 async def test_stops_a_capture_that_sends_too_much(servers, tmp_path, monkeypatch):
     (tmp_path / "capture.sh").write_text("cat /dev/zero")
+    (tmp_path / "gnome.js").touch()
     monkeypatch.setattr(capture, "files", lambda _: tmp_path)
     monkeypatch.setattr(capture, "MAX_BYTES", 1 << 20)
     async with ssh_target(servers.get()) as target:

@@ -31,14 +31,14 @@ async def capture(
         return await unless_blocked(target, lambda: _capture_windows(target), retry=retry_blocked)
     if target.info.family != "linux":
         raise TargetError(
-            f"screenshots are not supported on {target.info.family}, only on Windows and "
-            "on Linux with X11 or wlroots",
+            f"screenshots are not supported on {target.info.family}, only on Windows and Linux",
             Reason.UNSUPPORTED_ON_RUNTIME,
         )
-    result = await _run(target, "capture.sh", display)
+    env = {"PREFLIGHT_DISPLAY": display, "PREFLIGHT_GNOME_JS": _read("gnome.js")}
+    result = await _run(target, "capture.sh", env)
     if result.exit_code == _NO_ACCESS and target.account.uid != 0:
         try:
-            result = await _run(target, "capture.sh", display, become or Become())
+            result = await _run(target, "capture.sh", env, become or Become())
         except TargetError as exc:
             if not exc.reason.startswith("sudo"):
                 raise
@@ -59,7 +59,7 @@ async def _capture_windows(target: Target) -> bytes:
 
 
 async def _run(
-    target: Target, script: str, display: str = "", become: Become | None = None
+    target: Target, script: str, env: dict[str, str] | None = None, become: Become | None = None
 ) -> ExecResult:
     """Run a capture script, and stop it if it sends too much."""
     too_large = TargetError(f"the screenshot exceeds the limit of {MAX_BYTES >> 20} MiB")
@@ -75,8 +75,8 @@ async def _run(
     try:
         async with cutoff:
             result = await target.exec(
-                (files(__name__) / script).read_text(encoding="ascii"),
-                env={"PREFLIGHT_DISPLAY": display} if display else None,
+                _read(script),
+                env=env,
                 on_line=count,
                 keep_bytes=MAX_BYTES,
                 become=become,
@@ -86,6 +86,10 @@ async def _run(
     if result.truncated:
         raise too_large
     return result
+
+
+def _read(script: str) -> str:
+    return (files(__name__) / script).read_text(encoding="ascii")
 
 
 def _output(result: ExecResult) -> bytes:

@@ -1,5 +1,6 @@
 # Write the screen to stdout, as PNG or as gzipped XWD. PREFLIGHT_DISPLAY may name the display.
-# Exit with 3 if this account found no session that it can read, and with 4 if a tool is missing.
+# PREFLIGHT_GNOME_JS holds the text of gnome.js.
+# Exit with 3 if root may find a session that this account cannot read, and otherwise fail with 4.
 
 has() { command -v "$1" >/dev/null 2>&1; }
 fail() { printf '%s\n' "$2" >&2; exit "$1"; }
@@ -50,12 +51,64 @@ in_session() {
   esac </dev/null
 }
 
+# Print the /proc folder of the process named $1 that belongs to the session's owner.
+owners_process() {
+  for file in $(grep -lsx "$1" /proc/[0-9]*/comm); do
+    [ "$(stat -c %u "${file%/*}" 2>/dev/null)" = "${owner%:*}" ] && echo "${file%/*}" && return
+  done
+  return 1
+}
+
+# A compositor that has crashed leaves its socket behind.
+is_listening() { grep -qsF "${path%/}/$display" /proc/net/unix; }
+
+# The next two functions exit after a capture. Otherwise they set $cause, if the session still runs.
+capture_gnome() {
+  has gjs || fail 4 "gjs is missing: install it to capture GNOME"
+  bus=$({ tr '\0' '\n' <"$1/environ"; } 2>/dev/null | sed -n 's/^DBUS_SESSION_BUS_ADDRESS=//p')
+  home=$(getent passwd "${owner%:*}" | cut -d: -f6) # has GStreamer's cached list of plugins
+  { error=$(in_session env HOME="$home" DBUS_SESSION_BUS_ADDRESS="${bus:-unix:path=$path/bus}" \
+    gjs -c "$PREFLIGHT_GNOME_JS" 2>&1 >&9); } 9>&1 && exit
+  cause=$(printf '%s\n' "$error" | sed -n 's/^cause: //p') # without the libraries' warnings
+  cause=${cause:-"cannot capture GNOME: $error"}
+}
+
+capture_wlroots() {
+  { error=$(in_session grim - 2>&1 >&9); } 9>&1 && exit
+  is_listening || return
+  if owners_process kwin_wayland >/dev/null; then
+    cause="KDE on Wayland cannot be captured: use its X11 session, GNOME or labwc"
+    return
+  fi
+  has grim || fail 4 "grim is missing: install it to capture labwc, sway or cage"
+  case $error in
+    *'no wl_output'*) cause="the screen is switched off or unplugged" ;;
+    *'failed to copy output'*)
+      if in_session wlopm 2>/dev/null | grep -q ' off$'; then cause="the screen is switched off"
+      else cause="the screen gives no picture, so it may be switched off: $error"
+      fi
+      ;;
+    *"compositor doesn't support"*)
+      cause="this Wayland desktop cannot be captured: use GNOME, labwc, sway, cage or X11" ;;
+    *) cause="cannot read the Wayland display $display: $error" ;;
+  esac
+}
+
+others_are_signed_in() {
+  for folder in /run/user/*; do
+    [ -d "$folder" ] && [ ! -x "$folder" ] && return
+  done
+  return 1
+}
+
 LC_ALL=C; export LC_ALL
 servers=$(x_servers 2>/dev/null | sort -t: -k2n)
 sessions=$({ printf '%s\n' "$servers"; wayland_sockets; clients; } 2>/dev/null | sort -u)
 # Never fall back to a second X server, which would show something other than the kiosk.
 main_x=${PREFLIGHT_DISPLAY:-${servers%%|*}}
 problem="no X11 or Wayland session found${PREFLIGHT_DISPLAY:+ on $PREFLIGHT_DISPLAY}: is a desktop running?"
+! others_are_signed_in || problem="${problem%: *} that this account can read"
+wayland_problem=
 
 while IFS='|' read -r display owner path; do
   case $display in
@@ -72,14 +125,19 @@ while IFS='|' read -r display owner path; do
       ;;
     *)
       [ "$display" = "${PREFLIGHT_DISPLAY:-$display}" ] && [ -S "$path/$display" ] || continue
-      has grim || fail 4 "grim is missing: install it (it needs a wlroots compositor, not GNOME or KDE)"
-      { error=$(in_session grim - 2>&1 >&9); } 9>&1 && exit
-      problem="cannot read the Wayland display $display, which needs a wlroots compositor: $error"
-      main_x=${main_x:-none}  # Xwayland has no picture of the whole screen
+      cause=
+      if shell=$(owners_process gnome-shell) && is_listening; then capture_gnome "$shell"
+      else capture_wlroots
+      fi
+      wayland_problem=${wayland_problem:-$cause}
+      [ -z "$cause" ] || main_x=${main_x:-none}  # Xwayland has no picture of the whole screen
       ;;
   esac
 done <<EOF
 $(printf '%s\n' "$sessions" | grep -v '^:')
 $(printf '%s\n' "$sessions" | grep '^:')
 EOF
-fail 3 "$problem"
+if [ -n "$wayland_problem" ] && [ -z "$servers" ] && ! others_are_signed_in; then
+  fail 4 "$wayland_problem"
+fi
+fail 3 "${wayland_problem:-$problem}"
