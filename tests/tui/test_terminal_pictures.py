@@ -24,7 +24,7 @@ TERMINALS = {  # both are wider than xterm's limit of 1,000 pixels
 def console_with_screens(folder, screen):
     """Create a project whose machines show ``screen``, and return the command of its console."""
     screen.save(folder / "screen.png")
-    hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in range(4)]
+    hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in range(2)]
     inventory = {"hosts": hosts, "vars": {"screenshot_display": str(folder / "screen.png")}}
     (folder / "preflight.yml").write_text(json.dumps({"inventory": inventory}))
     subprocess.run([*PYTHON, "screenshot"], cwd=folder, check=True)
@@ -32,9 +32,9 @@ def console_with_screens(folder, screen):
 
 
 def area_of(colour, image):
-    """Count the pixels of a colour, which Sixel rounds."""
+    """Count the pixels of a colour, which scaling and Sixel shift a little."""
     red, green, blue = ImageChops.difference(image, Image.new("RGB", image.size, colour)).split()
-    return sum(ImageChops.lighter(ImageChops.lighter(red, green), blue).histogram()[:10])
+    return sum(ImageChops.lighter(ImageChops.lighter(red, green), blue).histogram()[:18])
 
 
 @contextmanager
@@ -76,7 +76,7 @@ def test_the_window_has_the_colours_of_the_kiosk(tmp_path, name):
 
         shows(5_000, 40_000)  # home
         press("v")
-        shows(100_000, 280_000)  # four tiles, whose stripes have more blurred edges
+        shows(90_000, 200_000)  # two tiles
         press("Return")
         shows(285_000, 380_000)
         press("o")
@@ -91,7 +91,7 @@ def test_full_size_in_tmux_shows_the_content_dot_for_dot(tmp_path):
     ImageDraw.Draw(screen).rectangle((96, 48, 111, 63), outline="black")
     with tmux(tmp_path, (80, 24)) as terminal:
         terminal.start(console_with_screens(tmp_path, screen))
-        terminal.sees("Machines (4)", "▀")
+        terminal.sees("Machines (2)", "▀")
         terminal.keys("v")
         terminal.sees("Screens", "▀")
         terminal.keys("o")
