@@ -244,7 +244,7 @@ def _write_accounts(folder: Path) -> None:
 
 def _hash(password: str) -> str:
     result = subprocess.run(
-        ["openssl", "passwd", "-6", "-stdin"],
+        ["perl", "-lne", "print crypt($_, '$6$preflight$')"],
         input=password.encode() + b"\n",
         capture_output=True,
         timeout=TIMEOUT_S,

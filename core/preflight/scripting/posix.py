@@ -6,6 +6,7 @@ once. A batch of checks escapes single quotes twice, so the functions for checks
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Iterable
 
@@ -180,7 +181,7 @@ copy_acl() {
 TRY_CHMOD = compact(r"""
 try_chmod() {
   chmod "$@" 2>/dev/null || error=$(LC_ALL=C chmod "$@" 2>&1) || case ${error##*: } in
-    *permitted | *denied | *supported | *implemented) ;;
+    *permitted* | *denied* | *supported* | *implemented*) ;;
     *) printf '%s\n' "$error" >&2; return 1 ;;
   esac
 }
@@ -264,6 +265,11 @@ CHECK_SIZE = """\
 
 OWNER_ERROR = "it belongs to another account, and only root can keep that owner"
 _LOST_OWNER = "lost-owner="
+
+
+def without_errno(stderr: str) -> str:
+    """Remove the number with which uutils ends a message, so that it reads like GNU's."""
+    return re.sub(r"(?m) \(os error \d+\)$", "", stderr)
 
 
 def chmod_error(reason: str) -> str:

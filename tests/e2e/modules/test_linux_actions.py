@@ -232,6 +232,16 @@ def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> No
         assert policies["policies"]["Permissions"] == {"Autoplay": {"Default": "allow-audio-video"}}
 
 
+def test_log_outlasts_its_launcher(kiosk):
+    """The dd of uutils 0.0.30 empties a file to which it has nothing to append."""
+    kiosk.program("chromium", f"echo last words; {END_LAUNCHER}")
+    kiosk.write("linux-browser", {"url": "page", "package": ""})
+    kiosk.preflight("apply", 0)
+    kiosk.run("sh", "/etc/preflight/browser.sh")
+    [log] = (kiosk.folder / "srv").rglob("browser.log")
+    assert "last words" in log.read_text()
+
+
 def test_firefox_is_kept_out_of_its_troubleshooting_mode(kiosk):
     kiosk.program("firefox", f"echo $MOZ_DISABLE_AUTO_SAFE_MODE >shown; {END_LAUNCHER}")
     kiosk.write("linux-browser", {"url": "page", "package": "", "browser": "firefox"})

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.target import ExecResult
+from preflight.scripting.posix import without_errno
 
 NO_TOOL = 124
 """The exit code for a missing program, whose name is the last line of stderr."""
@@ -89,7 +90,7 @@ def expect(result: ExecResult, context: str, *, prefer: Sequence[str] = ()) -> N
     """
     if result.exit_code == 0:
         return
-    cause = error_summary(result, prefer=prefer)
+    cause = without_errno(error_summary(result, prefer=prefer))
     if result.exit_code == NO_TOOL:
         message = f"{context}: {cause} not found on the target: install it"
         raise ModuleError(message, Reason.MISSING_PREREQUISITE)

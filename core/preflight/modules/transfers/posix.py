@@ -64,6 +64,7 @@ from preflight.scripting.posix import (
     TRY_CHMOD,
     access_warnings,
     mode_for_other_group,
+    without_errno,
 )
 from preflight.sources.digest_cache import TIMESTAMP_RESOLUTION_S
 from preflight.system.gzip_stream import gzip_bytes
@@ -72,7 +73,7 @@ from preflight.system.threads import run_in_thread
 _MAX_ARGUMENTS = 500
 _LONG_REQUEST_BYTES = 16 * 1024  # a shorter script or input is not worth starting gzip
 _GZIP_MAGIC = b"\x1f\x8b"
-_ONLY_VANISHED = re.compile(rb"((find|stat): .*\./.*: No such file or directory\n)++")
+_ONLY_VANISHED = re.compile(r"((find|stat): .*\./.*: No such file or directory\n)++")
 _KINDS: dict[int, Kind] = {stat.S_IFREG: "file", stat.S_IFDIR: "directory", stat.S_IFLNK: "link"}
 
 # enter changes to a real path, and fails if a link has taken the place of any part of it.
@@ -360,7 +361,8 @@ class PosixFolders:
     ) -> str:
         stdin = "".join(f"./{name}\0" for name in names).encode("utf-8", "surrogateescape")
         result = await self._exec(script, stdin)
-        if not (in_use and result.exit_code == 1 and _ONLY_VANISHED.fullmatch(result.stderr)):
+        errors = without_errno(result.stderr.decode(errors="replace"))
+        if not (in_use and result.exit_code == 1 and _ONLY_VANISHED.fullmatch(errors)):
             expect(result, error, prefer=("./",))
         if result.truncated:
             raise ModuleError(f"{error}: {TOO_MANY_FILES}")

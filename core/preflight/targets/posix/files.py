@@ -24,6 +24,7 @@ from preflight.scripting.posix import (
     access_warnings,
     chmod_error,
     compact,
+    without_errno,
 )
 from preflight.targets.posix.lease import CLOCK
 from preflight.targets.transfer import Download, Upload
@@ -314,7 +315,7 @@ def check_exit(code: int | None, stderr: bytes, verb: str, path: str) -> None:
     """Raise :class:`TargetError` if a file script failed, and pass on its warnings."""
     if code != 0:
         # The reason comes last, as in "cat: /x: No such file or directory".
-        lines = stderr.decode("utf-8", "replace").strip().splitlines()
+        lines = without_errno(stderr.decode("utf-8", "replace")).strip().splitlines()
         reason = lines[-1].rpartition(": ")[2] if lines else f"exit code {code}"
         if code is None:
             reason = "the transfer was aborted"

@@ -92,7 +92,9 @@ async def test_folder_of_release_0_5_is_taken_over_without_a_loss(app):
 
     old = {"start": b"old", "gone/old.dll": b"1", "scores": b"0", "settings": b"0"}
     write_tree(app.dest, old)
-    stamps = subprocess.check_output(["stat", "-c%s %.9Y %n", *old], cwd=app.dest, text=True)
+    # That release chose the format like this. The stat of uutils 0.0.30 has no fraction here.
+    mtime = "%.9Y" if b"." in subprocess.check_output(["stat", "-c%.9Z", "."]) else "%Y"
+    stamps = subprocess.check_output(["stat", f"-c%s {mtime} %n", *old], cwd=app.dest, text=True)
     lines = "\n".join(map(digest, stamps.splitlines()))
     write_tree(app.folder / "etc", {f"{digest(str(app.dest))}.manifest": lines.encode()})
     write_tree(app.dest, {"scores": b"99", "settings": b"mine", "save": b"1"})

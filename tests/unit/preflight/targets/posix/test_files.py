@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from preflight.scripting.posix import COMMIT
-from preflight.targets.posix.files import STREAM_THEN, WRITE
+from preflight.errors import TargetError
+from preflight.scripting.posix import COMMIT, TRY_CHMOD
+from preflight.targets.posix.files import STREAM_THEN, WRITE, check_exit
 from tests.support.acl import acl_of, set_acl
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.waiting import wait_until
@@ -96,3 +97,10 @@ def test_a_stream_replaces_nothing_after_its_clean_up(tmp_path):
     env = {**os.environ, "P": str(path), "M": "", "T": "removed", "S": "3"}
     result = subprocess.run(["sh", "-c", STREAM_THEN], input=b"new", env=env, check=False)
     assert (result.returncode, os.listdir(tmp_path), path.read_text()) == (90, ["f"], "old")
+
+
+def test_messages_of_uutils_are_understood():
+    with pytest.raises(TargetError, match=r"Permission denied$"):  # leads to the hint at become
+        check_exit(1, b"mv: Permission denied (os error 13)\n", "write", "f")
+    chmod = "chmod() { echo 'chmod: Operation not permitted (os error 1)' >&2; return 1; }"
+    assert subprocess.call(["sh", "-c", f"{chmod}{TRY_CHMOD}try_chmod 644 f"]) == 0

@@ -1,0 +1,75 @@
+"""Run the tests of files and transfers again, on Debian 13 with uutils and sudo-rs.
+
+Those tests look at the target's files directly, so pytest itself runs in the lab's file tree.
+"""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.support.labs import require_lab
+
+pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the lab needs root")
+
+TIMEOUT_S = 580
+MODULES = "backup build compression delta directory file file_line symlink sync"
+OVER_SSH = "files folders transfers"
+SUITES = {
+    "transports": [
+        "tests/contract/test_target.py",
+        "tests/contract/test_file_rules.py",
+        "tests/contract/test_file_safety.py",
+    ],
+    **{name: [f"tests/contract/preflight/modules/test_{name}.py"] for name in MODULES.split()},
+    **{f"ssh_{name}": [f"tests/e2e/ssh/test_{name}.py"] for name in OVER_SSH.split()},
+    "gnu_stat": ["tests/e2e/ssh/test_transfers.py"],
+    "sudo": ["tests/e2e/ssh/test_become.py::test_files_are_written_and_read_as_the_user"],
+    "log": ["tests/e2e/modules/test_linux_actions.py::test_log_outlasts_its_launcher"],
+}
+# These count the bytes right after an upload. The stat of uutils 0.0.30 gives whole seconds, like
+# that of BusyBox, so the new files are hashed once more. They run with GNU's stat instead.
+NEED_FINE_TIMES = "test_small_update_and_listing_are_compressed or test_small_updates_send_little"
+ENTER = """\
+mount -t tmpfs -o mode=755 tmpfs "$SCRATCH"
+cd "$SCRATCH"
+mkdir upper work root
+mount -t overlay overlay -o "lowerdir=$LAB/root,upperdir=upper,workdir=work" root
+cd root
+mount -t proc proc proc
+mount -t tmpfs tmpfs tmp
+mount --rbind /dev dev
+for folder in "$PROJECT" "$PYTHON" "$VENV"; do mount --mkdir --bind "$folder" ".$folder"; done
+pivot_root . mnt
+cd "$PROJECT"
+hash -r
+umount --lazy /mnt
+ln -sf /usr/lib/cargo/bin/sudo /usr/bin/sudo
+[ "$SUITE" != gnu_stat ] || rm /usr/lib/cargo/bin/coreutils/stat
+cp -sf /usr/lib/cargo/bin/coreutils/* /usr/bin/
+[ /usr/bin/dd -ef /usr/bin/coreutils ]
+"$@" || exit # this shell stays, to reap orphans
+"""
+
+
+@pytest.mark.parametrize("suite", SUITES)
+def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
+    if sys.base_prefix == "/usr":
+        pytest.skip("the system's Python cannot run in the lab: use tests/labs/python.sh")
+    env = {
+        "PATH": "/usr/sbin:/usr/bin",
+        "LANG": "C.UTF-8",
+        "HOME": "/root",
+        "LAB": require_lab("debian13"),
+        "SUITE": suite,
+        "SCRATCH": tmp_path,
+        "PROJECT": pytestconfig.rootpath,
+        "PYTHON": sys.base_prefix,
+        "VENV": sys.prefix,
+    }
+    enter = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
+    run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short", "-m", "not full"]
+    run_tests += ["-k", NEED_FINE_TIMES if suite == "gnu_stat" else f"not ({NEED_FINE_TIMES})"]
+    done = subprocess.run([*enter, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
+    assert done.returncode == 0
