@@ -17,13 +17,14 @@ import traceback
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
+from typing import TypeVar
 
 from rich.console import RenderableType
 from textual._compositor import ChopsUpdate
 from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.driver import Driver
-from textual.events import Key
+from textual.events import Event, Key, Resize
 from textual.geometry import Region, Size
 from textual.keys import Keys
 from textual.message import Message
@@ -31,6 +32,7 @@ from textual.screen import Screen
 
 from preflight_tui.console.pictures.graphics import Graphics
 
+_Result = TypeVar("_Result")
 _ESCAPE = "\x1b"
 # After Escape, these begin a longer sequence, or mean Shift+Tab or a word editing key.
 _SEQUENCE_CHARACTERS = "[O_\t\x7fbf"
@@ -229,6 +231,20 @@ class AppAdapter(App[int]):
                 self.crash_report.parent.mkdir(parents=True, exist_ok=True)
                 self.crash_report.write_text(traceback.format_exc(), encoding="utf-8")
         self.panic()
+
+
+class ScreenAdapter(Screen[_Result]):
+    """A screen that comes to rest after quick resizes."""
+
+    async def on_event(self, event: Event) -> None:
+        """Lay out only for the terminal's present size.
+
+        Each layout at a new size sends the screen another resize. Two sizes that wait in its
+        queue would therefore take turns for ever.
+        """
+        if isinstance(event, Resize):
+            event.size = self.app.size  # pyright: ignore[reportUnknownMemberType]
+        await super().on_event(event)
 
 
 def relayout(screen: Screen[None], size: Size) -> None:

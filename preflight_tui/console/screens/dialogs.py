@@ -18,6 +18,7 @@ from textual.widgets import Input, Label
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, keys_of, names
 from preflight_tui.console.panes.list_pane import ListPane
+from preflight_tui.console.textual_adapter import ScreenAdapter
 from preflight_tui.views import cancel_text
 from preflight_tui.views.parts import Parts
 from preflight_tui.views.states import ascii_symbols
@@ -32,7 +33,7 @@ def dialog_key(keys: str, text: str) -> Key:
     return Key("", keys, "", text, "dialog")
 
 
-class Modal(ModalScreen[_Result]):
+class Modal(ModalScreen[_Result], ScreenAdapter[_Result]):
     """A screen above another, which closes once however often it is answered."""
 
     def dismiss(self, result: _Result | None = None) -> AwaitComplete:

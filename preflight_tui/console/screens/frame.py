@@ -6,20 +6,19 @@ from collections.abc import Iterable
 
 from textual.app import ComposeResult
 from textual.containers import Container
-from textual.screen import Screen
 from textual.widget import Widget
 
 from preflight_tui.console.interface import Console, console
 from preflight_tui.console.keys.table import Key, key_name
 from preflight_tui.console.panes.bars import Bar, KeyBar, Tab, TabBar
-from preflight_tui.console.textual_adapter import relayout
+from preflight_tui.console.textual_adapter import ScreenAdapter, relayout
 from preflight_tui.views.store import Changes
 
 WIDTHS = [(0, "-tiny"), (60, "-narrow"), (100, "-normal"), (160, "-wide")]
 HEIGHTS = [(0, "-flat"), (16, "-short"), (30, "-tall")]
 
 
-class BaseScreen(Screen[None]):
+class BaseScreen(ScreenAdapter[None]):
     """A screen of the project or of a run. ``TAB`` is the name of its tab."""
 
     HORIZONTAL_BREAKPOINTS = WIDTHS
