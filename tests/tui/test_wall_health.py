@@ -1,0 +1,206 @@
+"""The wall keeps the health of its machines fresh, or else says how old it is."""
+
+import asyncio
+import json
+import shutil
+import threading
+import time
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from preflight.errors import Reason
+from preflight.history.target_history import Health
+from preflight.records.last_seen import LastSeenRecorder
+from preflight.records.run_folders import list_runs
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.engine_process import ChildExit
+from preflight_tui.console.home import live
+from preflight_tui.console.interface import Options
+from preflight_tui.views.verdict import verdict_of, with_age
+from screenshots.fleet_scenes import NOW, ago, fleet
+from screenshots.home_scenes import FixedHome
+from tests.e2e.rollouts import test_browser_health as browser
+from tests.support.command import preflight
+from tests.support.sshd import sshd, sshd_skip_reason
+from tests.support.waiting import wait_until
+from tests.support.x11 import x_server
+from tests.tui.harness import open_app
+from tests.tui.terminal import PYTHON, tmux
+from tests.tui.test_home_live import break_down
+from tests.tui.test_wall import add_screenshot, project, wall
+
+__all__ = ["project"]
+
+PLAYBOOK = """\
+targets: all
+health: [{name: Page, shell: {script: "echo {{ target.name }} >> checks; test ! -e error"}}]
+tasks: [{directory: {path: films}}]
+"""
+
+
+async def settle(ui):
+    """Let the wall's captures finish, and then the checks that have waited for them."""
+    screen = ui.app.screen
+    for _ in range(2):
+        await screen.tick()
+        await ui.until(lambda: not any(worker.node is screen for worker in ui.app.workers))
+
+
+async def test_the_mark_follows_the_checks_but_no_refusal_or_block_is_repeated(project):
+    Path("site.yml").write_text(PLAYBOOK)
+    await asyncio.to_thread(preflight, project, "apply", "site.yml")
+    add_screenshot(project, "shop", error="Defender", reason=Reason.ANTIVIRUS)
+    add_screenshot(project, "cinema", error="wrong password", reason=Reason.SUDO_AUTH_FAILED)
+    contacts = LastSeenRecorder(project)
+    contacts.record_failure("tower", "wrong password", login_failed=True)
+    contacts.save()
+    Path("checks").unlink()
+    Path("error").touch()
+    async with wall() as ui:
+        await ui.sees("✗ lobby", "1 unhealthy")
+        await settle(ui)
+        Path("error").unlink()
+        await ui.after(900)
+        await ui.sees("✓ lobby")
+    assert Path("checks").read_text().split() == ["lobby", "lobby"]
+    assert len(list_runs(project)) == 1
+
+
+async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_password(project):
+    Path("site.yml").write_text(PLAYBOOK.replace("target.name", "vars.pin"))
+    await asyncio.to_thread(preflight, project, "apply", "site.yml", "--var", "pin=first")
+    async with open_app(ConsoleApp()) as ui:
+        home = ui.app.home
+        home.capture = lambda _names: asyncio.sleep(0, True)
+        home.choices.variables[str(home.folder / "site.yml")] = ["pin"]
+        home.now = lambda: time.time() + 3 * 3600
+        await ui.press("space", "v")
+        await settle(ui)
+        await ui.sees("healthy 3h", "health checked 3 hours ago", "pictures live")
+        await ui.press("escape", "r")
+        await ui.sees("Value of the secret variable pin")
+        await ui.press(*"sesame-17", "enter")
+        await ui.sees("LIVE")
+        home.jobs.answers.clear()  # as after a run
+        Path("error").touch()
+        await ui.press("v")
+        await ui.sees("1 unhealthy")
+
+
+async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home(monkeypatch):
+    checked, now, takes_s = [], 0, 0
+
+    async def due_checks(_home, names, **_options):
+        return {"site.yml": list(names)}
+
+    async def run_command(_self, argv, *, asks_for_sudo=False):
+        nonlocal now
+        assert not asks_for_sudo
+        checked.extend(argv[argv.index("-t") + 1].split(","))
+        now += takes_s
+        return ChildExit(0, "")
+
+    async def after(seconds, *keys):
+        nonlocal now
+        checked.clear()
+        now += seconds
+        await ui.press(*keys)
+        await settle(ui)
+        return checked
+
+    monkeypatch.setattr(live, "due_checks", due_checks)
+    monkeypatch.setattr(live._Commands, "run_command", run_command)
+    async with open_app(FixedHome("fleet-24", Options())) as ui:
+        home = ui.app.home
+        home.choices.marked = {"lobby-1", "lobby-3"}
+        await ui.press("v", "enter")
+        await settle(ui)
+        now = round(time.monotonic())
+        ui.app.screen.clock = lambda: now
+        assert await after(900) == ["lobby-1"]
+        assert await after(29) == []
+        assert await after(1) == ["lobby-1"]
+        assert await after(0, "r") == ["lobby-1"]
+
+        home.jobs.activities["app"] = "restarting"
+        assert await after(900) == []
+        home.jobs.activities.clear()
+
+        break_down(home, "lobby-1", "dark")
+        takes_s = 60  # for its retries
+        assert await after(0) == ["lobby-1"]
+        assert await after(30) == ["lobby-1"]
+
+        break_down(home, "lobby-1", "", "healthy")  # now it is the line that is slow
+        assert await after(30) == ["lobby-1"]
+        assert await after(239) == []
+
+
+@pytest.mark.parametrize(
+    ("found", "word"),
+    [
+        ([("healthy", 0)], "healthy"),
+        ([("healthy", 0), ("healthy", 5)], "healthy 5m"),
+        ([("healthy", 0), ("unhealthy", 5)], "unhealthy 5m"),
+        ([("unhealthy", 0), ("unhealthy", 5)], "unhealthy"),
+        ([], "online"),
+    ],
+)
+def test_the_age_is_that_of_the_checks_behind_the_mark(found, word):
+    status = next(each for each in fleet(24).targets if each.verdict == "healthy")
+    health = {f"{n}.yml": Health(verdict, "", ago(n), "1", f"{n}.yml") for verdict, n in found}
+    status = replace(status, history=replace(status.history, health=health))
+    assert with_age(verdict_of(status, None), status, NOW.timestamp()).word == word
+
+
+@pytest.fixture
+def server():
+    """An SSH server whose sessions can see the test's X server."""
+    if reason := sshd_skip_reason():
+        pytest.skip(reason)
+    with sshd(isolated=False) as running:
+        yield running
+
+
+@pytest.mark.xdist_group("screenshot")
+@pytest.mark.skipif(not all(map(shutil.which, ("chromium", "tmux"))), reason="needs chromium, tmux")
+def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path, server):
+    host = {
+        "name": "lobby",
+        "address": server.address,
+        "port": server.port,
+        "username": server.me,
+        "private_key": str(server.key_file),
+        "known_hosts_file": str(server.known_hosts()),
+        "vars": {"screenshot_display": ":91"},
+    }
+    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+    (tmp_path / "site.yml").write_text(
+        "targets: all\ntasks: [{shell: {cmd: 'true'}}]\n"
+        "health: [{name: Screen, screen: {min_content: 5%}}]"
+    )
+    reloading = browser.EXHIBIT[browser.EXHIBIT.index("<script>") :]
+    with (
+        browser.web_server() as web,
+        x_server(":91", "1280x720") as screen,
+        browser.chromium(web.url, tmp_path / "profile", screen),
+        tmux(tmp_path, (80, 24)) as terminal,
+    ):
+
+        def serve(*page):
+            awaited, web.changed, web.page = web.changed, threading.Event(), page
+            awaited.set()
+
+        wait_until(lambda: browser.GREEN in browser.colours_on(screen))
+        preflight(tmp_path, "facts")
+        terminal.start(["env", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
+        terminal.sees("1 online")
+        terminal.keys("v")
+        terminal.sees("Screens", "1 healthy")  # a check has just passed, so the wait is longest
+        serve(502, browser.BAD_GATEWAY + reloading)
+        wait_until(lambda: "✗ lobby" in terminal.text, timeout_s=90)
+        assert browser.shows_the_broken_page(screen, has_text=True)
+        serve(200, browser.EXHIBIT)
+        wait_until(lambda: "✓ lobby" in terminal.text, timeout_s=90)
