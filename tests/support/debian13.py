@@ -1,9 +1,9 @@
 """Start machines from the "debian13" lab, with a real GNOME or labwc on virtual monitors.
 
 A machine is the lab's file tree under an overlay in memory, in namespaces of its own. It has no
-network: each connection to its port on 127.0.0.1 is handed to an ``sshd -i`` inside. It has a system
-bus and a journal, but no service manager or display manager, so a script starts the session. Its
-accounts are root and ``admin``, who may use sudo. All of this needs root.
+network: each connection to its port on 127.0.0.1 is handed to an ``sshd -i`` inside. It has a
+system bus and a journal, but no service manager or display manager, so a script starts the session.
+Its accounts are root and ``admin``, who may use sudo. All of this needs root.
 
 For a manual trial, this runs a command, or a shell, in a project whose only target is ``lab``::
 
@@ -100,6 +100,8 @@ unset WAYLAND_DISPLAY
 """
 _COMPOSITORS = {
     "gnome": """\
+# Without GDM, a banner about the screen lock would cover the page.
+install -D /dev/null ~/.local/share/gnome-shell/lock-warning-shown
 pipewire &
 until [ -S "$XDG_RUNTIME_DIR/pipewire-0" ]; do sleep 0.1; done
 wireplumber &
@@ -207,6 +209,15 @@ class Debian13:
         self.wait_for(_IS_READY[self.desktop], user)
         if self.desktop == "gnome":
             self.start(_AUTOSTART, user)
+
+    def mark_display_manager_as_installed(self) -> None:
+        """Give ``linux-autologin`` the desktop's usual display manager to configure."""
+        unit = "gdm.service" if self.desktop == "gnome" else "lightdm.service"
+        self.run(
+            f"ln -s /usr/lib/systemd/system/{unit} /etc/systemd/system/display-manager.service"
+        )
+        if self.desktop == "gnome":
+            self.run("install -D -m 644 /dev/null /etc/gdm3/daemon.conf")
 
     def sign_out(self, user: str = "visitor") -> None:
         """End all processes of an account on this machine."""

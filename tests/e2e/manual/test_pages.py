@@ -35,7 +35,7 @@ EXCLUDED = {
     r"preflight doctor .* --modules": "creates accounts and services; see ssh/test_doctor.py",
     r"(uv lock --script|pip) .*": "needs a package registry",
     r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
-    r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see vm/test_tutorial.py",
+    r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see debian13/test_tutorial.py",
     r"git (lfs |add \.(gitattributes|lfsconfig)|.*/mnt/nas/).*": "see modules/test_git_lfs.py",
     r"preflight (apply cms.yml|stage cms.yml .*|plugin run cms .*|apply .* key.txt)": (
         "needs a CMS; see ssh/test_cms_plugin.py"

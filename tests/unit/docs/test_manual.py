@@ -56,7 +56,7 @@ def test_version_is_the_top_heading_of_the_changelog(tmp_path):
 
 
 def test_readme_shows_the_kiosk_of_the_tutorial():
-    """``tests/e2e/vm/test_tutorial.py`` runs that one."""
+    """``tests/e2e/debian13/test_tutorial.py`` runs that one."""
     tutorial = "docs/start/tutorial.md"
     parts = [text for text in blocks(tutorial, "yaml") if text.startswith("# kiosk.yml")]
     playbook, _app = blocks("README.md", "yaml")

@@ -1,0 +1,46 @@
+"""Follow the steps of docs/start/tutorial.md, and compare each command's output with the page."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import shutil
+from pathlib import Path
+
+from tests.support import pages
+from tests.support.on_terminal import on_terminal
+
+GDM_SETTINGS = "/etc/gdm3/daemon.conf"
+_ADDRESS = "192.0.2.10"
+
+
+class Tutorial:
+    """A reader's folder, for a machine on 127.0.0.1 that keeps its sign-in in ``login_file``."""
+
+    def __init__(self, folder: Path, port: int, key: Path, login_file: str) -> None:
+        self._folder, self._port = folder, port
+        page = (pages.ROOT / "docs/start/tutorial.md").read_text("utf-8")
+        self._sections = page.replace(GDM_SETTINGS, login_file).split("\n## ")
+        (folder / "home/.ssh").mkdir(parents=True)
+        shutil.copy(key, folder / "home/.ssh/id_ed25519")
+
+    def follow(self, *steps: int) -> None:
+        for step in steps:
+            (section,) = (text for text in self._sections if text.startswith(f"{step}. "))
+            for language, block in re.findall(r"^```(\w+)\n(.*?)^```", section, re.M | re.S):
+                if language == "yaml":
+                    self._add_to_file(block)
+                else:
+                    self._run(block)
+
+    def _add_to_file(self, block: str) -> None:
+        with open(self._folder / re.match(r"# ([\w.]+)", block)[1], "a") as file:
+            file.write(block.replace(_ADDRESS, f"127.0.0.1, port: {self._port}, timeout: 5m"))
+
+    def _run(self, block: str) -> None:
+        command, _, shown = block.removeprefix("$ preflight ").partition("\n")
+        outcome = on_terminal(self._folder, *shlex.split(command))
+        output = outcome.out.replace(f"127.0.0.1:{self._port}", _ADDRESS)
+        output = output.replace("by itself:\n    ", "by itself: ")  # a long login_file is wrapped
+        assert re.fullmatch(pages.pattern_of(shown), output), output
+        assert outcome.code == (1 if "! Unhealthy" in shown else 0), output
