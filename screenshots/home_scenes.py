@@ -40,9 +40,7 @@ from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import Sighting
 from preflight.records.run_folders import PastRun
 from preflight.status.targets import TargetStatus
-from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home import tabs
 from preflight_tui.console.home.action_browser import ActionsScreen
@@ -300,12 +298,6 @@ class _FixedSession(Session):
     async def ask_for_apps(self, names: Sequence[str]) -> bool:
         """Contact nothing."""
         return True
-
-    async def read_apps(
-        self, names: Sequence[str], jobs: Jobs, *, asks_for_sudo: bool
-    ) -> ChildExit:
-        """Contact nothing."""
-        return ChildExit(0, "")
 
     async def follow_log(
         self, name: str, path: str, on_update: Callable[[LogUpdate], None], *, as_root: bool
