@@ -159,6 +159,7 @@ flush() {
 # The group bits of a file with an ACL are the ACL's mask, so copying only the mode would give them
 # to the whole group. GNU cp copies the ACL and the SELinux label. BusyBox neither copies an ACL nor
 # shows it in ls, so there it takes getfacl and setfacl. Without them, the ACL is lost unnoticed.
+# The cp of uutils succeeds, but copies an ACL only with all other extended attributes.
 ACL = compact(r"""
 acl_tool() ( PATH=$PATH:/usr/bin:/bin; exec "$@" ) 2>/dev/null
 has_acl() {
@@ -168,10 +169,11 @@ has_acl() {
 }
 copy_acl() {
   cp --attributes-only --preserve=all --no-preserve=ownership,timestamps,xattr -- "$1" "$2" \
-    2>/dev/null && return
+    2>/dev/null && case $(cp --version) in *GNU*) return 0 ;; esac
   has_acl "$1" "$2" || return 0
   acl=$(acl_tool getfacl -cn -- "$1") &&
     printf '%s\n' "$acl" | acl_tool setfacl --set-file=- -- "$2" && return
+  cp --attributes-only --preserve=mode,xattr -- "$1" "$2" 2>/dev/null && return
   echo "$1: its ACL cannot be kept; install getfacl and setfacl, or set mode" >&2
   return 1
 }

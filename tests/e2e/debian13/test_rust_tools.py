@@ -14,6 +14,7 @@ from tests.support.labs import require_lab
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the lab needs root")
 
 TIMEOUT_S = 580
+CONTRACT = "tests/contract/preflight/modules"
 MODULES = "backup build compression delta directory file file_line symlink sync"
 OVER_SSH = "files folders transfers"
 SUITES = {
@@ -22,15 +23,23 @@ SUITES = {
         "tests/contract/test_file_rules.py",
         "tests/contract/test_file_safety.py",
     ],
-    **{name: [f"tests/contract/preflight/modules/test_{name}.py"] for name in MODULES.split()},
+    **{name: [f"{CONTRACT}/test_{name}.py"] for name in MODULES.split()},
     **{f"ssh_{name}": [f"tests/e2e/ssh/test_{name}.py"] for name in OVER_SSH.split()},
-    "gnu_stat": ["tests/e2e/ssh/test_transfers.py"],
+    "scripts": ["tests/unit/preflight/targets/posix/test_files.py"],
     "sudo": ["tests/e2e/ssh/test_become.py::test_files_are_written_and_read_as_the_user"],
     "log": ["tests/e2e/modules/test_linux_actions.py::test_log_outlasts_its_launcher"],
 }
-# These count the bytes right after an upload. The stat of uutils 0.0.30 gives whole seconds, like
-# that of BusyBox, so the new files are hashed once more. They run with GNU's stat instead.
-NEED_FINE_TIMES = "test_small_update_and_listing_are_compressed or test_small_updates_send_little"
+# The stat of uutils 0.0.30 garbles names that are not UTF-8. It also gives whole seconds, so the
+# digest of a new file cannot be remembered. These tests run with GNU's stat, and uutils otherwise.
+NEED_GNU_STAT = [
+    f"{CONTRACT}/test_sync.py::test_copies_and_repairs",
+    f"{CONTRACT}/test_sync.py::test_digests_are_reused_until_the_file_changes",
+    f"{CONTRACT}/test_delta.py::test_small_and_unchanged_files_cost_no_further_script",
+    f"{CONTRACT}/test_delta.py::test_an_unreadable_old_file_does_not_affect_the_others",
+    "tests/e2e/ssh/test_transfers.py::test_small_update_and_listing_are_compressed",
+    "tests/e2e/ssh/test_transfers.py::test_small_updates_send_little",
+]
+SUITES["gnu_stat"] = NEED_GNU_STAT
 ENTER = """\
 mount -t tmpfs -o mode=755 tmpfs "$SCRATCH"
 cd "$SCRATCH"
@@ -70,6 +79,7 @@ def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
     }
     enter = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
     run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short", "-m", "not full"]
-    run_tests += ["-k", NEED_FINE_TIMES if suite == "gnu_stat" else f"not ({NEED_FINE_TIMES})"]
+    if suite != "gnu_stat":
+        run_tests += [f"--deselect={test}" for test in NEED_GNU_STAT]
     done = subprocess.run([*enter, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
     assert done.returncode == 0

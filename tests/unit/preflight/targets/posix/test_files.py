@@ -48,6 +48,16 @@ def test_acl_is_kept_unless_a_mode_is_set(tmp_path: Path) -> None:
     assert (path.stat().st_mode & 0o777, acl_of(path)) == (0o600, b"")
 
 
+def test_acl_is_kept_without_getfacl(tmp_path, monkeypatch):
+    (tmp_path / "getfacl").symlink_to("/bin/false")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    path = tmp_path / "f"
+    path.touch()
+    acl = set_acl(path)
+    write(path, "new")
+    assert (path.read_text(), acl_of(path)) == ("new", acl)
+
+
 def test_mount_point_is_written_in_place(tmp_path: Path) -> None:
     path, source = tmp_path / "hosts", tmp_path / "source"
     path.touch()
