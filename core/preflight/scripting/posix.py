@@ -96,7 +96,7 @@ is_missing() {
   fi
   cause=$(LC_ALL=C ls -dL "$1" 2>&1 >/dev/null) && return
   cause=${cause##*: }
-  case $cause in "No such file"* | "Not a directory"* | *[Ss]"ymbolic link"*) return ;; esac
+  case $cause in "No such file"* | *"Not a directory"* | *[Ss]"ymbolic link"*) return ;; esac
   [ -x "${step%/*}/" ] || cause="${step%/*}: $cause"
   return 1
 }
