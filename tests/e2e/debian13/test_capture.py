@@ -3,12 +3,16 @@
 import asyncio
 import json
 import re
+import shutil
 from contextlib import contextmanager
 
 import pytest
+import yaml
 from PIL import Image
 
+from preflight.errors import TargetError
 from preflight.modules.capture import capture
+from preflight.modules.capture.images import decode_image
 from preflight.project.inventory.hosts import Host
 from preflight.targets.ssh.target import SshTarget
 from tests.support.command import preflight
@@ -134,6 +138,12 @@ async def test_a_cancel_ends_the_cast(gnome):
         assert (await capture(target)).startswith(b"\x89PNG")
 
 
+async def test_the_wall_and_a_check_can_capture_at_once(gnome):
+    async with SshTarget(Host(**gnome.host("lab"), ssh_config=False)) as target:
+        for data in await asyncio.gather(capture(target), capture(target)):
+            assert decode_image(data).size == (2 * WIDTH, HEIGHT)
+
+
 @pytest.mark.parametrize(
     ("machine", "file", "advice"),
     [
@@ -152,6 +162,12 @@ def test_a_missing_package_is_named(machine, file, advice):
 def test_an_unreachable_pipewire_is_named(gnome):
     with without(gnome, "/run/user/*/pipewire-0"):
         assert screenshot(gnome)["error"].startswith("PipeWire is not running")
+
+
+async def test_a_stalled_wireplumber_is_named(gnome):
+    async with SshTarget(Host(**gnome.host("lab"), ssh_config=False)) as target:
+        with frozen(gnome, "wireplumber"), pytest.raises(TargetError, match="is wireplumber run"):
+            await capture(target)
 
 
 def test_a_frozen_shell_is_named(gnome):
@@ -192,6 +208,24 @@ def test_the_timer_switches_the_screen(machine):
             switched = switch_screen(machine, state)
             assert (switched.returncode, switched.stderr) == (0, "")
         assert screenshot(machine)["error"] == error
+
+
+def test_the_timer_is_installed_without_a_session(tmp_path):
+    """The lab has no service manager, so the tasks that need one are left out."""
+    night = ROOT / "docs/example/actions/museum/night"
+    tasks = yaml.safe_load((night / "action.yml").read_text("utf-8"))["tasks"]
+    playbook = {
+        "become": True,
+        "vars": {"screen_on": "09:30", "screen_off": "18:30"},
+        "tasks": [task for task in tasks if not task.keys() & {"service", "timezone", "uses"}],
+    }
+    (tmp_path / "play.yml").write_text(json.dumps(playbook))
+    shutil.copy(night / "screen-hours.sh", tmp_path)
+    with Debian13(tmp_path) as machine:
+        write_inventory(tmp_path, lab=machine)
+        outcome = preflight(tmp_path, "apply", "play.yml")
+        assert outcome.code == 0, outcome.out + outcome.err
+        assert "on=0930" in machine.run("cat /usr/local/bin/screen-hours")
 
 
 def test_the_timer_fails_without_its_tool_or_a_session(labwc):

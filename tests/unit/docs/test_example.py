@@ -95,3 +95,6 @@ def test_a_woken_screen_goes_dark_again(tmp_path):
     assert run("touch -d '4 minutes ago' *.woken; screen-hours") == "-dpms\n"
     for moment in ("5 minutes ago", "tomorrow"):  # or the clock was set back
         assert run(f"touch -d '{moment}' *.woken; screen-hours") == "dpms force off\n"
+
+    write_program(tmp_path / "xset", "exit 0")  # as on a server without power saving
+    assert run("screen-hours 2>&1 || echo failed").endswith("can sleep?\nfailed\n")

@@ -95,10 +95,13 @@ function writeFrame(Gst, node) {
   const pipeline = Gst.parse_launch(
     `pipewiresrc path=${node} stream-properties="${onlyThisNode}" ! videoconvert ` +
     "! video/x-raw,format=RGB ! pngenc snapshot=true ! fdsink sync=false");
+  // If nothing connects the node, starting blocks for PipeWire's own time limit of 30 seconds.
+  const deadline = GLib.get_monotonic_time() + PATIENCE_S * GLib.USEC_PER_SEC;
   pipeline.set_state(Gst.State.PLAYING);
-  const end = pipeline.get_bus().timed_pop_filtered(PATIENCE_S * Gst.SECOND, Gst.MessageType.EOS | Gst.MessageType.ERROR);
+  const timeLeft = Math.max(0, deadline - GLib.get_monotonic_time()) * Gst.USECOND;
+  const end = pipeline.get_bus().timed_pop_filtered(timeLeft, Gst.MessageType.EOS | Gst.MessageType.ERROR);
+  if (!end) fail("PipeWire delivered no picture: is wireplumber running?");
   pipeline.set_state(Gst.State.NULL);
-  if (!end) fail(`GNOME sent no picture within ${PATIENCE_S} s`);
   if (end.type == Gst.MessageType.ERROR) throw end.parse_error()[0];
 }
 
