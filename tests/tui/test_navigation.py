@@ -219,7 +219,9 @@ async def test_two_keys_step_through_the_tabs_that_show(console):
 
 async def test_the_footer_says_how_many_machines_a_check_takes():
     async with open_app(FixedHome("museum", Options())) as ui:
-        await ui.sees("c check one", "a mark all")
+        await ui.sees("c check one", "v screens  m menu  ␣ mark  ? help  q quit")
+        await ui.pilot.resize_terminal(100, 24)
+        await ui.sees("a mark all")
         await ui.press("a")
         await ui.sees("c check 17")
 
