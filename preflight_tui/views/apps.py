@@ -87,7 +87,7 @@ def app_details(status: TargetStatus, now: float) -> list[Parts]:
             lines = [[*line, (asked, "muted")] for line in _lines(answer)]
         else:
             asked += ", before the last apply" if answer is status.apps and status.reachable else ""
-            builds = (one_line(f"{app.name} {app.build or ''}") for app in answer.apps)
+            builds = (one_line(f"{app.name} {app.build or 'state unknown'}") for app in answer.apps)
             lines = [[(build, ""), (asked, "muted")] for build in builds]
     if status.apps and status.apps.error and status.reachable:  # a failed contact is stated already
         asked = f" · asked {ago(status.apps.asked_at, now)}"

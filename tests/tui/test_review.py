@@ -303,3 +303,13 @@ async def test_the_question_names_the_variables_that_were_set(options, tmp_path)
         await console.press("a", "A")
         await console.sees("With variables set: version=1.4", "db.password=")
         assert "hunter2" not in console.text
+
+
+async def test_a_click_on_a_checkbox_toggles_it(options):
+    *before, last = check_lines()
+    async with open_console(before, size=(80, 24), options=options) as console:
+        await console.push([last])
+        await console.sees("What would change")
+        for box, count in (("[ ]  200", 200), ("[x] kiosk002", 199), ("[x]   20", 179)):
+            await console.click(box)
+            assert f" {count} of 200 changes selected" in console.text

@@ -204,3 +204,33 @@ def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path,
         assert browser.shows_the_broken_page(screen, has_text=True)
         serve(200, browser.EXHIBIT)
         wait_until(lambda: "✓ lobby" in terminal.text, timeout_s=90)
+
+
+@pytest.mark.parametrize("keys", [["!"], ["enter"], ["v", "!"], ["v", "S"]], ids="".join)
+async def test_a_machine_that_was_acted_on_stays_selected_on_home_and_the_wall(project, keys):
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        home, machines = ui.app.home, ui.app.screen
+        home.capture = lambda _names: asyncio.Event().wait()
+        await ui.sees("lobby")
+        await ui.press(*keys)
+        ui.app.pop_screen()  # as the start of a run does
+        if ui.app.screen is not machines:
+            ui.app.pop_screen()
+        await ui.until(lambda: ui.app.screen is machines)
+        break_down(home, "shop", "dark")
+        assert machines.selected == "lobby"
+        await ui.press("v")
+        assert ui.app.screen.selected == "lobby"
+
+
+async def test_two_ages_on_a_tile_never_read_as_one(project):
+    add_screenshot(project, "lobby")
+    async with wall(lambda _names: asyncio.Event().wait()) as ui:
+        break_down(ui.app.home, "lobby", "", "healthy")
+        ui.app.home.now = lambda: NOW.timestamp() + 60
+        shot = replace(ui.app.home.shots["lobby"], taken_at=ago(-1))
+        ui.app.home.gallery.add(shot, ui.app.home.gallery.image_path("lobby").read_bytes())
+        await ui.press("enter")
+        for width, label in ((22, "healthy 1m · now"), (21, "healthy 1m ━")):
+            await ui.pilot.resize_terminal(width, 24)
+            await ui.sees(label)

@@ -60,7 +60,7 @@ class TargetsScreen(HomeScreen):
         self.preview = Preview(self.detail)
         self._table = TargetTable([], 0, 0)
         self._table_for: object = None
-        self._has_cursor_moved = False  # until then, it stays on the first row: the worst target
+        self._has_chosen = False  # until then, the cursor stays on the first row: the worst target
 
     def hints(self) -> list[Key]:
         keys = {key.id: key for key in super().hints()}
@@ -95,8 +95,8 @@ class TargetsScreen(HomeScreen):
                 is_updating=name in home.updating,
             )
 
-        self._has_cursor_moved |= self.list_pane.selected > 1 or bool(choices.cursors.get(self.TAB))
-        if names and not self._has_cursor_moved:
+        self._has_chosen |= self.list_pane.selected > 1 or bool(choices.cursors.get(self.TAB))
+        if names and not self._has_chosen:
             choices.cursors[self.TAB] = names[0]
         self.set_rows(names, LazyLines(len(names) + 1, line))
         count = f"{len(targets)} of {total}: {plain(choices.query)}" if choices.query else total
@@ -104,6 +104,11 @@ class TargetsScreen(HomeScreen):
         notes = [f"{len(marked)} marked"] if marked else []
         notes += [] if choices.worst_first else ["inventory order"]
         self.list_pane.frame(f"Machines ({count})", " · ".join(notes))
+
+    def _choose(self) -> str:
+        """Return the target under the cursor, which stays with it from now on."""
+        self._has_chosen = True
+        return self.selected
 
     def _visible_names(self) -> list[str]:
         names = list(self._listed)
@@ -119,7 +124,7 @@ class TargetsScreen(HomeScreen):
     def show_detail(self) -> None:
         """Explain the selected row, in the room that the list leaves."""
         home = self.home
-        self._has_cursor_moved |= self.list_pane.selected > 1
+        self._has_chosen |= self.list_pane.selected > 1
         height = home.app.size.height - _BAR_LINES - (0 if home.app.tip is None else 1)
         spare = height - _FRAME_LINES - max(1, len(self._listed))
         if (status := self._listed.get(self.selected)) is not None:
@@ -133,6 +138,7 @@ class TargetsScreen(HomeScreen):
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Show the selected target's variables, facts and history, or one of its runs."""
+        self._choose()
         if message.pane is not self.list_pane:
             self._open_run(message.line)
         elif (status := self._listed.get(self.selected)) is not None:
@@ -150,7 +156,7 @@ class TargetsScreen(HomeScreen):
     def _with_selection(self, act: Callable[[Session, list[str]], None]) -> None:
         """Act on the marked targets, or else on the one under the cursor."""
         home = self.home
-        names = home.marked_names() or [self.selected]
+        names = home.marked_names() or [self._choose()]
         if any(names):
             act(home, names)
         else:
@@ -191,7 +197,7 @@ class TargetsScreen(HomeScreen):
 
     def action_shell(self) -> None:
         """Open a shell on the target under the cursor."""
-        target_tools.open_shell(self.home, [self.selected])
+        target_tools.open_shell(self.home, [self._choose()])
 
     def action_filter_targets(self) -> None:
         """Prompt for a filter and apply it while the operator types."""
@@ -207,7 +213,7 @@ class TargetsScreen(HomeScreen):
     def action_mark(self) -> None:
         """Mark or unmark the selected target."""
         if self.selected:
-            self.home.choices.marked ^= {self.selected}
+            self.home.choices.marked ^= {self._choose()}
             self.show()
 
     def action_mark_all(self) -> None:
@@ -245,7 +251,9 @@ class TargetsScreen(HomeScreen):
         from preflight_tui.console.home.wall import WallScreen  # slow import
 
         if chosen := home.chosen_names():
-            home.app.push_screen(WallScreen(home, chosen))
+            home.app.push_screen(
+                WallScreen(home, chosen, self.selected if self._has_chosen else "")
+            )
 
     def action_wake(self) -> None:
         """Ask, then send Wake-on-LAN to the chosen targets."""

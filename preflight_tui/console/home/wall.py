@@ -28,7 +28,7 @@ from preflight_tui.console.home.live import WallHealth
 from preflight_tui.console.home.menu import open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_schedule import Rounds
-from preflight_tui.console.home.wall_tile import Tile
+from preflight_tui.console.home.wall_tile import Tile, fits_separator
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
 from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
@@ -44,7 +44,6 @@ from preflight_tui.views.verdict import PICTURE_WORDS, Verdict, stale_since, ver
 _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
-_LABEL_MARGIN = 7  # the corners of a frame, and the spaces around and between its labels
 _TICK_S = 1.0
 _REST_S, _FAILING_REST_S = 10.0, 30.0
 
@@ -60,7 +59,7 @@ class WallScreen(Dialog[None]):
     WallScreen Grid { height: 1fr; }
     """
 
-    def __init__(self, home: Session, targets: Sequence[str]) -> None:
+    def __init__(self, home: Session, targets: Sequence[str], chosen: str = "") -> None:
         super().__init__()
         self.clock = time.monotonic
         self._home = home
@@ -68,7 +67,7 @@ class WallScreen(Dialog[None]):
         self._targets: dict[str, TargetStatus] = {}
         self._verdicts: dict[str, Verdict] = {}
         self._order: list[str] = []
-        self._chosen = ""  # until the operator chooses, the worst is selected
+        self._chosen = chosen  # until the operator chooses, the worst is selected
         self._enlarged = False
         self._centre: Offset | None = None  # the pixel to look at, at full size
         self._blank: set[str] = set()
@@ -96,6 +95,11 @@ class WallScreen(Dialog[None]):
     def selected(self) -> str:
         """The name of the selected target."""
         return self._chosen if self._chosen in self._targets else next(iter(self._order), "")
+
+    def _choose(self, name: str) -> str:
+        """Keep a target selected, here and in home's list, however the wall is left."""
+        self._chosen = self._home.choices.cursors["targets"] = name
+        return name
 
     def hints(self) -> list[Key]:
         keys = [key for key in hints(["wall"]) if not (self._enlarged and key.id == "wall.enlarge")]
@@ -184,7 +188,8 @@ class WallScreen(Dialog[None]):
             return  # the rest of a double click would undo its first half
         for name, tile in zip(self._page(), self.query(Tile), strict=False):
             if event.screen_offset in tile.region:
-                was_selected, self._chosen = name == self.selected, name
+                was_selected = name == self.selected
+                self._choose(name)
                 if was_selected:
                     self._toggled_at = event.time
                 await (self.action_enlarge() if was_selected else self._show())
@@ -201,26 +206,26 @@ class WallScreen(Dialog[None]):
 
     async def action_enlarge(self) -> None:
         """Switch between the wall and the selected screen alone."""
-        self._chosen, self._enlarged, self._centre = self.selected, not self._enlarged, None
+        self._choose(self.selected)
+        self._enlarged, self._centre = not self._enlarged, None
         await self._show()
 
     def action_menu(self) -> None:
         """Offer the jobs for the selected machine, which stays selected when its state changes."""
-        self._chosen = self.selected
-        open_menu(self._home, [self._chosen])
+        open_menu(self._home, [self._choose(self.selected)])
 
     def action_command(self) -> None:
-        target_tools.ask_command(self._home, [self.selected])
+        target_tools.ask_command(self._home, [self._choose(self.selected)])
 
     def action_shell(self) -> None:
-        target_tools.open_shell(self._home, [self.selected])
+        target_tools.open_shell(self._home, [self._choose(self.selected)])
 
     def action_edit(self) -> None:
-        target_tools.edit_inventory(self._home, [self.selected])
+        target_tools.edit_inventory(self._home, [self._choose(self.selected)])
 
     async def action_full_size(self) -> None:
         """Open the picture in the desktop's viewer, or else pixel for pixel in the terminal."""
-        self._chosen = self.selected
+        self._choose(self.selected)
         shot = self._home.shots.get(self.selected)
         path = self._home.gallery.image_path(self.selected)
         if shot is None or shot.error:
@@ -259,7 +264,6 @@ class WallScreen(Dialog[None]):
         elif self._enlarged:
             await self.action_enlarge()
         else:
-            self._home.choices.cursors["targets"] = self._chosen  # the list follows the wall
             self.dismiss()
 
     async def action_capture(self) -> None:
@@ -277,7 +281,7 @@ class WallScreen(Dialog[None]):
             self._centre = part.offset + step
         elif self._order:
             index = self._order.index(self.selected) + across + down * self._page_shape()[0]
-            self._chosen = self._order[max(0, min(index, len(self._order) - 1))]
+            self._choose(self._order[max(0, min(index, len(self._order) - 1))])
         await self._show()
 
     @property
@@ -330,8 +334,8 @@ class WallScreen(Dialog[None]):
             await tile.show_file(path, width, self._part)
             age = fleet.picture_age(shot.taken_at, self._home.now())
         verdict = with_age(self._verdicts[name], self._targets[name], self._home.now())
-        if verdict != self._verdicts[name] and len(verdict.word + age) > width - _LABEL_MARGIN:
-            age = ""
+        if verdict != self._verdicts[name] and not fits_separator(verdict.word, age, width):
+            age = ""  # two ages would read as one
         tile.label(name, verdict, age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:

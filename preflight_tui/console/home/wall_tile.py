@@ -21,6 +21,11 @@ from preflight_tui.views.verdict import Verdict
 _TITLE_MARGIN = 8  # the frame's corners and the symbol
 
 
+def fits_separator(word: str, age: str, width: int) -> bool:
+    """Whether a frame of ``width`` cells has room for a separator between its two labels."""
+    return len(word + age) < width - _TITLE_MARGIN
+
+
 class Tile(Picture):
     """Redraws only what has changed, so that a refresh does not flicker."""
 
@@ -41,8 +46,9 @@ class Tile(Picture):
         symbol = ascii_symbols(verdict.symbol) if is_ascii else verdict.symbol
         (name,) = abbreviate([plain(name)], max(4, width - _TITLE_MARGIN))
         word = "" if verdict.style == "ok" else verdict.word  # the tick says it
-        gap = " · " if len(word + age) < width - _TITLE_MARGIN else " "
-        labels = f"{symbol} {name}", (" " if is_ascii else gap).join(filter(None, [word, age]))
+        separator = ", " if is_ascii else " · "
+        gap = separator if fits_separator(word, age, width) else " "
+        labels = f"{symbol} {name}", gap.join(filter(None, [word, age]))
         self.frame(*labels)
         classes = {"tile", verdict.style, "selected" * selected, "-ascii" * is_ascii} - {""}
         if classes != self.classes:

@@ -14,11 +14,14 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane, wrap
 from preflight_tui.views.parts import Parts
 
+_CHECKBOX_COLUMNS = range(2, 5)  # after the selection marker
+
 
 class ListPane(Pane, can_focus=True):
     """Scrollable lines. With ``selectable``, one line is selected and Enter opens it.
 
     The first ``header_rows`` lines do not scroll. ``indent`` applies to wrapped continuation lines.
+    With ``has_checkboxes``, each line starts with one, such as ``[x]``.
     """
 
     BINDINGS = bindings("list")
@@ -34,6 +37,9 @@ class ListPane(Pane, can_focus=True):
     class Opened(Selected):
         """The operator opened the selected line."""
 
+    class Toggled(Selected):
+        """The operator clicked the checkbox of the selected line."""
+
     class Entered(Selected):
         """Enter was pressed in a pane without selection. ``line`` is -1."""
 
@@ -47,6 +53,7 @@ class ListPane(Pane, can_focus=True):
         id: str | None = None,
         focusable: bool = True,
         opens_on_click: bool = False,
+        has_checkboxes: bool = False,
     ) -> None:
         super().__init__(id=id)
         self.can_focus = focusable
@@ -55,6 +62,7 @@ class ListPane(Pane, can_focus=True):
         self._selectable = selectable
         self._header_rows = header_rows
         self._opens_on_click = opens_on_click
+        self._has_checkboxes = has_checkboxes
         self._wrap = wrap
         self._indent = indent
         self._source_lines: Sequence[Parts] = []
@@ -215,12 +223,16 @@ class ListPane(Pane, can_focus=True):
         self._move(-2)
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked line, or open it if it is already selected."""
-        row = event.get_content_offset_capture(self).y
+        """Select the clicked line, or open it if it is already selected. A checkbox toggles."""
+        column, row = event.get_content_offset_capture(self)
         if self.selected < 0 or not 0 <= row < len(self._painted):
             return
         number = self._painted[row][0]
-        if number == -1:
+        if self._has_checkboxes and column in _CHECKBOX_COLUMNS:
+            if number != -1:
+                self._move(number - self.selected)
+            self.post_message(self.Toggled(self, self.selected - self._header_rows))
+        elif number == -1:
             self.action_open()
         elif number >= self._header_rows:
             self._move(number - self.selected)

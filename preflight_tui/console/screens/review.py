@@ -39,11 +39,11 @@ class ReviewScreen(ConsoleScreen):
 
     def body(self) -> Iterable[Widget]:
         """Create the panes."""
-        yield ListPane(selectable=True, wrap=False, id="changes")
+        yield ListPane(selectable=True, wrap=False, has_checkboxes=True, id="changes")
         yield ListPane(wrap=False, id="failed_checks", focusable=False)
         with Horizontal(id="below"):
             yield ListPane(id="diff")
-            yield ListPane(selectable=True, wrap=False, id="targets")
+            yield ListPane(selectable=True, wrap=False, has_checkboxes=True, id="targets")
 
     def __init__(self) -> None:
         super().__init__()
@@ -121,6 +121,10 @@ class ReviewScreen(ConsoleScreen):
     def on_descendant_focus(self) -> None:
         """Show the change of one target while its list has the focus."""
         self._show_details()
+
+    def on_list_pane_toggled(self) -> None:
+        """Handle a click on a checkbox."""
+        self.action_select()
 
     def on_list_pane_opened(self) -> None:
         """Handle Enter in a list."""
