@@ -64,7 +64,7 @@ SUBSTITUTIONS = {
     "COMMAND": "apply",
 }
 
-QUIT_DEMO = (1, "so the rollout stopped", "q", "shows where and why", "q")
+QUIT_DEMO = (1, "so the rollout stopped", "q", "so no other kiosk changed", "q")
 
 INTERACTIVE = {
     "uv run preflight-tui demo": QUIT_DEMO,
