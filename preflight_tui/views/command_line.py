@@ -10,15 +10,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from preflight.events.masking.credentials import has_credential, without_credentials
+from preflight.events.masking.names import HIDDEN_IN_COMMAND_LINE
 
 if TYPE_CHECKING:
     from preflight.project.rollout import RolloutOptions
     from preflight.request import Request
 
-_SECRET_NAME = re.compile(
-    r"passw|passphrase|secret|token|credential|(pass|pwd?|key|psk)$|(^|[_.-])(pin|auth)($|[_.-])",
-    re.IGNORECASE,
-)
 # The settings that say what is compared, and how much a run may ask of the network.
 _SETTINGS: dict[str, Callable[[float], list[str]]] = {
     "checksum": lambda _: [],
@@ -128,7 +125,7 @@ def _looks_secret(override: str, mask: Callable[[str], str]) -> bool:
     name, _, value = override.partition("=")
     if value in ("", "true", "false") or value.startswith("secret:"):
         return False
-    return bool(_SECRET_NAME.search(name)) or without_credentials(mask(value)) != value
+    return bool(HIDDEN_IN_COMMAND_LINE.search(name)) or without_credentials(mask(value)) != value
 
 
 def _duration(seconds: float) -> str:

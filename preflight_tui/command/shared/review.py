@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
@@ -14,6 +13,7 @@ from preflight.errors import ConfigError
 from preflight.events import Event, RunFinished
 from preflight.events.bus import Sink
 from preflight.events.masking.credentials import has_credential
+from preflight.events.masking.names import WARNED_IN_SAVED_REVIEW
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
 from preflight.warnings import Warn
 from preflight_tui.command.shared.report.results import Results
@@ -27,8 +27,6 @@ from preflight_tui.views.warnings import Warnings
 
 if TYPE_CHECKING:
     from preflight.engine import Engine
-
-_PASSWORD_NAME = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 
 
 def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
@@ -86,7 +84,7 @@ class ReviewWriter:
         for override in request.overrides:
             name, _, value = override.partition("=")
             is_literal = bool(value) and not value.startswith(("secret:", "{{"))
-            if is_literal and (has_credential(override) or _PASSWORD_NAME.search(name)):
+            if is_literal and (has_credential(override) or WARNED_IN_SAVED_REVIEW.search(name)):
                 engine.warn_at_start(
                     Warn.PLAINTEXT_PASSWORD.saying(
                         f"--save stores -e {name} in plain text, and it looks like a password: "

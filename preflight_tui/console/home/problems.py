@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import ClassVar
 
 from preflight.events.masking import MASK
+from preflight.events.masking.names import HIDDEN_IN_SOURCE_EXCERPT
 from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.root import CONFIG_NAME
 from preflight_tui.console.home.base import HomeScreen
@@ -19,8 +20,6 @@ from preflight_tui.views.sanitize import plain
 
 _MAX_EXCERPTS = 10
 _MAX_LINE_CHARS = 200
-# The file may not parse, so everything after a word like "password" is hidden, even a misspelt one.
-_SENSITIVE = re.compile(r"((?:pas+w|pass|secret|token|credential|key)\w*\W).+", re.IGNORECASE)
 
 
 def finding_lines(items: Sequence[Finding], style: str) -> list[Parts]:
@@ -45,7 +44,7 @@ def _source_line(finding: Finding) -> str:
         line = re.split(r"\r\n?|\n", decode(read_limited(Path(finding.file))))[finding.line - 1]
     except (OSError, UnicodeDecodeError, IndexError):
         return ""
-    return plain(_SENSITIVE.sub(rf"\1 {MASK}", line[:_MAX_LINE_CHARS]))
+    return plain(HIDDEN_IN_SOURCE_EXCERPT.sub(rf"\1 {MASK}", line[:_MAX_LINE_CHARS]))
 
 
 class BrokenProjectScreen(HomeScreen):

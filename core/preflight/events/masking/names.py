@@ -1,9 +1,14 @@
-"""Recognise sensitive values by the name of their key."""
+"""Recognise sensitive values by the name of their key.
+
+Each use has its own pattern, because a wrong match costs more in some places than in others.
+:mod:`.credentials` finds credentials in free text, by the syntax around them.
+"""
 
 from __future__ import annotations
 
 import re
 
+# A key whose value is hidden, and causes a warning if it is plain text.
 _PASSWORD = re.compile(
     r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|api[_-]?key)$"
     r"|^ansible_\w+_pass$",
@@ -11,6 +16,26 @@ _PASSWORD = re.compile(
 )
 # Enough to hide a value, but too often no plain password to warn about it.
 _MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|psk|password[_-]hash|authorization)$", re.IGNORECASE)
+
+HIDDEN_IN_REGISTRY_DIFF = re.compile(
+    r"pass(word|wd|phrase|$)|secret|token|credential", re.IGNORECASE
+)
+"""A registry value's name, such as DefaultPassword. Stored reviews depend on what this matches."""
+
+HIDDEN_IN_COMMAND_LINE = re.compile(
+    r"passw|passphrase|secret|token|credential|(pass|pwd?|key|psk)$|(^|[_.-])(pin|auth)($|[_.-])",
+    re.IGNORECASE,
+)
+"""A variable whose value is left out of a command that we print."""
+
+HIDDEN_IN_SOURCE_EXCERPT = re.compile(
+    r"((?:pas+w|pass|secret|token|credential|key)\w*\W).+", re.IGNORECASE
+)
+"""A name (group 1), even a misspelt one, and the rest of its line in a file that may not parse."""
+
+WARNED_IN_SAVED_REVIEW = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
+"""A variable that ``--save`` warns of, besides those that :mod:`.credentials` recognises."""
+
 PASSWORD_HASH = re.compile(
     r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
 )

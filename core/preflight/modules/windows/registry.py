@@ -57,6 +57,7 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.events.masking.names import HIDDEN_IN_REGISTRY_DIFF
 from preflight.interfaces.effects import Effects, Touch
 from preflight.interfaces.module import Args, CheckResult, TaskContext
 from preflight.interfaces.resources import Resource
@@ -98,7 +99,6 @@ _USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
 _POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
 _TASKBAR_KEY = r"\Explorer\StuckRects3"
 _VISIBLE_TASKBAR = {8: 2}
-_SECRET = re.compile(r"pass(word|wd|phrase|$)|secret|token|credential", re.IGNORECASE)
 _TEXT_KINDS = ("string ", "expand_string ", "multi_string ", "binary ")
 
 RegistryPath = Annotated[
@@ -309,7 +309,9 @@ def diff(desired: DesiredKey, state: KeyState, title: str = "") -> Diff:
         if actual == data or change.path in state.left_out:
             continue
         changes.append(change)
-        reviewed.append(_without_data(change) if _SECRET.search(value.name) else change)
+        reviewed.append(
+            _without_data(change) if HIDDEN_IN_REGISTRY_DIFF.search(value.name) else change
+        )
         if data is None:
             remove.append(value.name)
         else:
@@ -330,7 +332,7 @@ def _change(
     """
     before, after = (None if value is None else str(value) for value in (actual, data))
     change = Change(path=f"{key.path} [{desired.name or '(Default)'}]", before=before, after=after)
-    if not _SECRET.search(desired.name):
+    if not HIDDEN_IN_REGISTRY_DIFF.search(desired.name):
         return change
     hidden = _without_data(change)
     return Change(
