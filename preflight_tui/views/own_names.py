@@ -1,12 +1,13 @@
 """Compare texts across machines, apart from each machine's own name and address.
 
-Replacing a machine's name wherever it occurs would be wrong in both directions. If all machines
-get ``url=/lobby``, the machine ``lobby`` would seem to differ. And if only ``cafe`` gets
-``url=/cafe``, it would seem to agree with ``lobby``.
+If ``lobby`` gets ``url=/lobby`` and ``cafe`` gets ``url=/cafe``, they have the same change:
+``url=/<own name>``. But if all machines get ``url=/lobby``, that word is plain text, even on
+``lobby``. One machine's line cannot tell these cases apart, so the machines vote:
 
-So the machines vote. Each word that names any machine of the run is a gap in its line. Among the
-machines that have a line with this gap, some have their own name there, and some have one and the
-same word. A word that can be read both ways is read as more of the machines have it.
+1. Each line is split at the names of the run's machines. The place of a name is a *gap*.
+2. For each gap, a machine votes for every *reading* that fits: the plain word, and "my own name"
+   if it is that.
+3. Where a machine has its own name, it takes the reading with the most votes.
 """
 
 from __future__ import annotations
@@ -14,17 +15,31 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 from urllib.parse import quote
 
-Pattern: TypeAlias = tuple[str | int, ...]
-"""The pieces of a line. A number stands for the machine's own name or address."""
+_Reading: TypeAlias = str | int
+"""Plain text, or a number for the machine's own name (0), that name in a URL (1) or address (2)."""
 
-_Gap: TypeAlias = tuple[tuple[str, ...], int, int]
-"""A line without its names, how many such lines came before it, and the gap's index in it."""
+Pattern: TypeAlias = tuple[_Reading, ...]
+"""A line in a form that can be compared across machines."""
+
+_Pieces: TypeAlias = tuple[str, ...]
+"""A split line: text, a name, text, and so on."""
 
 _WORD = re.compile(r"[^\W_]+")
 _USER_AND_PORT = re.compile(r"^.*@|:\d+$")
+
+
+class _Gap(NamedTuple):
+    """The place of a name, identified in the same way on all machines."""
+
+    frame: tuple[str, ...]  # the line without its names
+    repeat: int  # how many earlier lines have that frame
+    piece: int  # the name's index in the split line
+
+
+_Votes: TypeAlias = Counter[tuple[_Gap, _Reading]]
 
 
 class OwnNames:
@@ -55,36 +70,37 @@ class OwnNames:
             if machine not in self._own:
                 self.add(machine)
         distinct = {line for _, lines in texts for line in lines}
-        pieces = {line: self._split(line) for line in distinct}
-        if ignored is not None:
-            for line, parts in pieces.items():
-                pieces[line] = tuple(
-                    part if index % 2 else ignored.sub("", part) for index, part in enumerate(parts)
-                )
+        pieces = {line: _without(ignored, self._split(line)) for line in distinct}
+        split = [(machine, [pieces[line] for line in lines]) for machine, lines in texts]
+        votes = self._count_votes(split)
+        return [self._read_as_voted(machine, lines, votes) for machine, lines in split]
 
-        votes: Counter[tuple[_Gap, str | int]] = Counter()
+    def _count_votes(self, texts: Sequence[tuple[str, Sequence[_Pieces]]]) -> _Votes:
+        votes: _Votes = Counter()
         for machine, lines in texts:
-            for _, gap, word in _gaps([pieces[line] for line in lines]):
-                votes.update((gap, reading) for reading in [word, *self._kinds(machine, word)])
+            for _, gap, word in _gaps(lines):
+                for reading in (word, *self._own_readings(machine, word)):
+                    votes[gap, reading] += 1
+        return votes
 
-        result: list[list[Pattern]] = []
-        for machine, lines in texts:
-            split = [pieces[line] for line in lines]
-            changed: dict[int, list[str | int]] = {}
-            for number, gap, word in _gaps(split):
-                if kinds := self._kinds(machine, word):
-                    is_shared = votes[gap, word] > 1
-                    readings = [word, *kinds] if is_shared else kinds  # the first wins a tie
-                    reading = max(readings, key=lambda each, gap=gap: votes[gap, each])
-                    changed.setdefault(number, list(split[number]))[gap[2]] = reading
-            result.append([tuple(changed.get(number, line)) for number, line in enumerate(split)])
-        return result
+    def _read_as_voted(
+        self, machine: str, lines: Sequence[_Pieces], votes: _Votes
+    ) -> list[Pattern]:
+        """Replace each of the machine's own names with the reading that has won its gap."""
+        changed: dict[int, list[_Reading]] = {}
+        for number, gap, word in _gaps(lines):
+            if own := self._own_readings(machine, word):
+                others_have_word = votes[gap, word] > 1
+                readings = [word, *own] if others_have_word else own  # the first wins a tie
+                winner = max(readings, key=lambda reading, gap=gap: votes[gap, reading])
+                changed.setdefault(number, list(lines[number]))[gap.piece] = winner
+        return [tuple(changed.get(number, line)) for number, line in enumerate(lines)]
 
-    def _kinds(self, machine: str, word: str) -> list[str | int]:
+    def _own_readings(self, machine: str, word: str) -> list[_Reading]:
         """Return which of a machine's own names a word is."""
         return [kind for kind, name in enumerate(self._own[machine]) if name == word]
 
-    def _split(self, line: str) -> tuple[str, ...]:
+    def _split(self, line: str) -> _Pieces:
         """Split a line so that every second piece is a name: the longest, and in whole words."""
         pieces: list[str] = []
         done = 0
@@ -100,12 +116,21 @@ class OwnNames:
         return *pieces, line[done:]
 
 
-def _gaps(lines: Sequence[tuple[str, ...]]) -> Iterator[tuple[int, _Gap, str]]:
-    """Yield each name in split lines, after the number of its line and its gap."""
+def _without(ignored: re.Pattern[str] | None, pieces: _Pieces) -> _Pieces:
+    """Remove what ``ignored`` matches from the text between the names."""
+    if ignored is None:
+        return pieces
+    return tuple(
+        piece if index % 2 else ignored.sub("", piece) for index, piece in enumerate(pieces)
+    )
+
+
+def _gaps(lines: Sequence[_Pieces]) -> Iterator[tuple[int, _Gap, str]]:
+    """Yield the line number, the gap and the word of each name."""
     seen: Counter[tuple[str, ...]] = Counter()
     for number, pieces in enumerate(lines):
         if len(pieces) > 1:
             frame = pieces[::2]
             for index in range(1, len(pieces), 2):
-                yield number, (frame, seen[frame], index), pieces[index]
+                yield number, _Gap(frame, seen[frame], index), pieces[index]
             seen[frame] += 1

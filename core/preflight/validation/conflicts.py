@@ -1,13 +1,21 @@
 """Find loop items and tasks that undo each other, as far as the shared variables show it.
 
-The tasks' claims (:class:`~preflight.interfaces.effects.Claim`) are read in order, and each is
-compared with the latest one on the same aspect of the same object.
+A *claim* (:class:`~preflight.interfaces.effects.Claim`) is a value that a task gives to one aspect
+of an object: "the mode of /srv/a is 0644". The tasks are read in order, and each claim is compared
+with the latest one on that aspect. A later "the mode of /srv/a is 0600" is a conflict, because
+every apply would change the file twice.
+
+Two cases are taken as intended:
+
+- A task with unknown effects, such as a command, lies between the two. It may need the first value.
+- An object is removed and then created, which is a reset. Or it is created and then removed, with
+  a change of module on the way, which is a clean-up.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from itertools import islice
+from itertools import groupby, islice
 from typing import NamedTuple, cast
 
 from preflight.errors import Problem
@@ -32,10 +40,16 @@ class Conflicts(NamedTuple):
     warnings: list[NamedWarning]
 
 
-class _Earlier(NamedTuple):
+class _TaskClaim(NamedTuple):
     claim: Claim
     task: TaskSpec
-    stretch: int  # counts the runs of tasks with the same module
+    block: int  # consecutive tasks with the same module share this number
+
+
+class _Conflict(NamedTuple):
+    task: TaskSpec
+    is_error: bool
+    message: str
 
 
 def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Conflicts:
@@ -56,38 +70,46 @@ def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Con
     return conflicts
 
 
-def _conflicts(
-    plans: Sequence[TargetPlan], plugins: Collection[str]
-) -> Iterator[tuple[TaskSpec, bool, str]]:
-    """Yield the conflicts of targets with the same tasks, and whether each is an error."""
-    renderer, plan = OfflineRenderer.shared_by(plans), plans[0]
-    known: dict[str, dict[str, _Earlier]] = {}
-    stretch, module = 0, ""
-    for task in (task for task in plan.tasks if task.key not in plan.skipped_by_tag):
-        if task.module != module:
-            stretch += 1
-            module = task.module
-        builtin = BUILTINS[module] if is_builtin(module, plugins) else None
+def _conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Iterator[_Conflict]:
+    """Yield the worst conflict of each task, for targets that have the same tasks."""
+    renderer = OfflineRenderer.shared_by(plans)
+    latest: dict[str, dict[str, _TaskClaim]] = {}  # by object, then by aspect
+    for block, task in _tasks_in_blocks(plans[0]):
+        builtin = BUILTINS[task.module] if is_builtin(task.module, plugins) else None
         if builtin is None or builtin.effects(task.params).claims is None:
             if builtin is None or not builtin.read_only:
-                known.clear()  # it may have needed the state in between
+                latest.clear()  # this task may need the values so far
             continue
-        found: list[tuple[bool, str]] = []
+        found: list[_Conflict] = []
         for claim in _claims(task, builtin, renderer):
-            aspects = known.setdefault(repr((_identity(claim), task.become)), {})
+            aspects = latest.setdefault(repr((_identity(claim), task.become)), {})
             earlier = aspects.get(claim.aspect)
-            if earlier is not None and _contradicts(claim, earlier, stretch):
+            if earlier and _contradicts(claim, earlier.claim, same_block=earlier.block == block):
                 is_error = claim.destructive and earlier.claim.destructive
-                found.append((is_error, _describe(claim, task, earlier.task)))
-            if (claim.aspect, claim.value) == (EXISTENCE, False):
-                aspects.clear()
-            if earlier is not None and claim.partial:
-                if not earlier.claim.partial:
-                    continue
-                claim = claim._replace(value=_members(earlier.claim) | _members(claim))
-            aspects[claim.aspect] = _Earlier(claim, task, stretch)
+                found.append(_Conflict(task, is_error, _describe(claim, task, earlier.task)))
+            _remember(aspects, claim, task, block)
         if found:
-            yield task, *max(found, key=lambda conflict: conflict[0])
+            yield max(found, key=lambda conflict: conflict.is_error)
+
+
+def _tasks_in_blocks(plan: TargetPlan) -> Iterator[tuple[int, TaskSpec]]:
+    """Yield each selected task after a number that rises whenever the module changes."""
+    selected = (task for task in plan.tasks if task.key not in plan.skipped_by_tag)
+    for block, (_, tasks) in enumerate(groupby(selected, key=lambda task: task.module)):
+        for task in tasks:
+            yield block, task
+
+
+def _remember(aspects: dict[str, _TaskClaim], claim: Claim, task: TaskSpec, block: int) -> None:
+    """Update the latest claims on an object's ``aspects``."""
+    earlier = aspects.get(claim.aspect)
+    if (claim.aspect, claim.value) == (EXISTENCE, False):
+        aspects.clear()  # a removed object loses its other aspects
+    if earlier is not None and claim.partial:
+        if not earlier.claim.partial:
+            return  # the whole set says more than some of its members
+        claim = claim._replace(value=_members(earlier.claim) | _members(claim))
+    aspects[claim.aspect] = _TaskClaim(claim, task, block)
 
 
 def _identity(claim: Claim) -> tuple[object, ...]:
@@ -98,15 +120,18 @@ def _identity(claim: Claim) -> tuple[object, ...]:
     return claim.subject
 
 
-def _contradicts(claim: Claim, earlier: _Earlier, stretch: int) -> bool:
-    if claim.aspect == EXISTENCE:  # removing first is a reset, and removing later a clean-up
-        return bool(earlier.claim.value) and not claim.value and earlier.stretch == stretch
-    if claim.partial or earlier.claim.partial:
-        whole, part = sorted((claim, earlier.claim), key=lambda claim: claim.partial)
-        return not whole.partial and bool(_members(whole)) and not _members(part) <= _members(whole)
+def _contradicts(claim: Claim, earlier: Claim, *, same_block: bool) -> bool:
+    if claim.aspect == EXISTENCE:
+        is_created_then_removed = bool(earlier.value) and not claim.value
+        return is_created_then_removed and same_block
+    if claim.partial and earlier.partial:
+        return False  # both only add members
+    if claim.partial or earlier.partial:
+        part, whole = (claim, earlier) if claim.partial else (earlier, claim)
+        return bool(_members(whole)) and not _members(part) <= _members(whole)
     if (claim.subject[0], claim.aspect) == ("path", repr("mode")):  # u+x and g+w go together
-        return modes_contradict(claim.value, earlier.claim.value)
-    return claim.value != earlier.claim.value and str(claim.value) != str(earlier.claim.value)
+        return modes_contradict(claim.value, earlier.value)
+    return claim.value != earlier.value and str(claim.value) != str(earlier.value)
 
 
 def _members(claim: Claim) -> frozenset[object]:
@@ -116,7 +141,7 @@ def _members(claim: Claim) -> frozenset[object]:
 
 def _describe(claim: Claim, task: TaskSpec, earlier: TaskSpec) -> str:
     who = "each item undoes the one before" if earlier is task else f"undoes {earlier.name!r}"
-    subject = claim.subject[:2][-1]
+    subject = claim.subject[:2][-1]  # its name, or its kind if it has none
     if claim.aspect == EXISTENCE:
         return f"{who}, as {subject} is created and then removed: {claim.fix}"
     return f"{who}, as both set the {claim.aspect} of {subject}: {claim.fix}"

@@ -18,7 +18,7 @@ from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
-from preflight.modules.folders.saving import SavedFiles, plan_savings
+from preflight.modules.folders.saving import BackupCleanup, plan_savings
 from preflight.modules.paths.inspection import link_warnings
 from preflight.modules.paths.permissions import Permissions
 from preflight.modules.support.base import Diff
@@ -71,7 +71,7 @@ class Comparison(NamedTuple):
     old_digests: set[str]  # of the files in dest, as far as they are known
     not_executable: list[str]  # the programs that the plan has to leave so
     pointers: Items  # the files to copy for which the source has only a Git LFS pointer
-    saved: SavedFiles = SavedFiles()  # filled in only by the first comparison
+    saved: BackupCleanup = BackupCleanup()  # filled in only by the first comparison
 
     @property
     def installed(self) -> Manifest | None:
@@ -201,7 +201,7 @@ async def inspect_folder(
     return found._replace(saved=saved)
 
 
-async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> SavedFiles:
+async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> BackupCleanup:
     """Make ``plan`` save what it must of the folder as it is ``now``. Warns of an app's edits."""
     edits = await now.edits_at_risk(plan.steps, ctx) if now.goal.app else []
     saved = await plan_savings(now.goal, now.dest, plan, edits, ctx)

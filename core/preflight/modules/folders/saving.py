@@ -37,7 +37,7 @@ _BACKUP_DAYS = 30
 _BACKUP = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
 
 
-class SavedFiles(NamedTuple):
+class BackupCleanup(NamedTuple):
     """What an update does in ``root`` besides saving. It removes two lists of names afterwards."""
 
     root: str = ""
@@ -54,14 +54,14 @@ class SavedFiles(NamedTuple):
 
 async def plan_savings(
     goal: Goal, dest: Tree, plan: SyncPlan, edits: Collection[str], ctx: TaskContext
-) -> SavedFiles:
+) -> BackupCleanup:
     """Make ``plan`` save an app's ``edits`` and what the goal asks for. Raises if it cannot."""
     at_risk = set(files_at_risk(dest, plan.steps)) - set(plan.steps.renames.values())
     written = sorted({*edits, *(goal.set_aside & at_risk)})
     others = sorted(at_risk.difference(written)) if goal.backup else []
     plan.steps.saves = {}
     if not (written or others or (goal.backup and is_short(dest, plan))):
-        return SavedFiles()
+        return BackupCleanup()
     saved = await SavedFolder.of(goal, dest, ctx)
     plan.steps.saves = dict.fromkeys(written, saved.next_numbered())
     if others:
@@ -70,7 +70,7 @@ async def plan_savings(
     if not ctx.transfers.has_old_review:  # which has bound the diff without this
         plan.saved_to = saved.root
     expired = saved.expired() if goal.backup and plan.steps.saves else []
-    return SavedFiles(saved.root, saved.older_copies(written), expired, saved.advice_to_empty)
+    return BackupCleanup(saved.root, saved.older_copies(written), expired, saved.advice_to_empty)
 
 
 class SavedFolder(NamedTuple):

@@ -27,7 +27,7 @@ from preflight.modules.folders.comparison import (
     plan_saving,
     scan_dest,
 )
-from preflight.modules.folders.saving import SavedFiles
+from preflight.modules.folders.saving import BackupCleanup
 from preflight.modules.transfers.links import create_links
 from preflight.modules.transfers.reconnecting import reconnecting
 from preflight.modules.transfers.staged_names import is_trace, new_trace
@@ -47,7 +47,7 @@ class Updated(NamedTuple):
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
-    goal, build, saved = found.goal, found.build, SavedFiles()
+    goal, build, saved = found.goal, found.build, BackupCleanup()
     revised = None
     staged = await _upload(found, stage, ctx)
     sent_bytes = staged.sent_bytes
