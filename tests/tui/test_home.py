@@ -84,7 +84,6 @@ async def test_runs_are_filtered_by_machine():
 
 async def test_refresh_can_be_stopped_and_shows_reachability(listener):
     async with home() as ui, default_timeout():
-        # Until the first assessment, the cursor stays on the top row, whichever machine that is.
         await ui.until(lambda: any(status.assessment for status in ui.app.home.overview.targets))
         await ui.press("r")
         connection, _ = await asyncio.get_running_loop().sock_accept(listener)
@@ -96,7 +95,7 @@ async def test_refresh_can_be_stopped_and_shows_reachability(listener):
         await ui.press("r")
         await ui.sees("1 offline", "1 online")
         await ui.until(lambda: not ui.app.jobs.activities)  # "online" can come before the facts
-        await ui.press("enter")  # the row under the cursor has stayed
+        await ui.press("down", "enter")  # the untouched cursor has gone to the offline machine
         await ui.sees(
             "map  from group hall, overrides project", "os.family", "logins.0.password", "[b]x"
         )
