@@ -7,7 +7,7 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
-from preflight.modules.transfers.staging import staging_name
+from preflight.transfers.staging import staging_name
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
 from tests.support.web_scenarios import disagreements
 from tests.support.windows.machine import KIOSK_SID

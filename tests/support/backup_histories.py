@@ -9,8 +9,8 @@ from types import SimpleNamespace
 
 from preflight.errors import PreflightError, TargetUnreachable
 from preflight.modules.folders import saving
-from preflight.modules.transfers import posix
 from preflight.modules.windows.folders import WindowsFolders
+from preflight.transfers import posix
 from tests.support.folders import read_tree, write_tree
 
 DAY_S = 86400

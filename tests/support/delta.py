@@ -18,10 +18,10 @@ from hypothesis import strategies as st
 
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.support.by_runtime import is_windows
-from preflight.modules.transfers import content, staging
-from preflight.modules.transfers.delta import bases, patches, posix, sender
+from preflight.module_support.by_runtime import is_windows
 from preflight.modules.windows.patcher import WindowsPatcher
+from preflight.transfers import content, staging
+from preflight.transfers.delta import bases, patches, posix, sender
 from tests.support.folders import read_tree, write_tree
 
 _SIZE = 600_000
@@ -196,7 +196,7 @@ async def check_small_files(bench, scenario: SmallFiles, dest: Path, dest_on_tar
         patch.setattr(target, "is_local", False, raising=False)
         patch.setattr(target, "put_parts", unreliable)
         patch.setattr(staging, "_MAX_PAUSE_S", 0)
-        patch.setattr("preflight.modules.transfers.posix._LONG_REQUEST_BYTES", 1)
+        patch.setattr("preflight.transfers.posix._LONG_REQUEST_BYTES", 1)
         patch.setattr("preflight.targets.windows.files._PACK_FILES", 3)
         bench.change_context(transfers=Transfers(checksum=True))
         await bench.apply("sync", src="src", dest=dest_on_target)

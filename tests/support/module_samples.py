@@ -11,9 +11,9 @@ import yaml
 from msgspec import inspect as types
 
 from preflight.errors import ModuleError
+from preflight.module_support.by_runtime import ByRuntime
+from preflight.module_support.params import bind
 from preflight.modules import BUILTINS, reference_text
-from preflight.modules.support.by_runtime import ByRuntime
-from preflight.modules.support.params import bind
 
 # One text for each format that a param may demand.
 _TEXTS = (

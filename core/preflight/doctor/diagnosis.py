@@ -12,7 +12,7 @@ from preflight.doctor.operations import PAUSE_S, Operations
 from preflight.doctor.report import Report, Status
 from preflight.errors import PreflightError
 from preflight.interfaces.target import Target
-from preflight.modules.support.by_runtime import WINDOWS
+from preflight.module_support.by_runtime import WINDOWS
 from preflight.project.inventory.hosts import Host
 from preflight.targets import make_target
 from preflight.targets.connect_steps import observe_steps

@@ -12,8 +12,8 @@ from preflight.errors import ModuleError, PreflightError
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
+from preflight.module_support.trial import Machine, Task, Trial
 from preflight.modules import BUILTINS
-from preflight.modules.support.trial import Machine, Task, Trial
 from preflight.system.cancellation import run_shielded
 
 

@@ -12,7 +12,7 @@ from preflight.doctor.report import LimitationError, Report
 from preflight.errors import Reason, TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import Become, ExecResult, KillReport, Script, ScriptTarget, Target
-from preflight.modules.support.by_runtime import WINDOWS
+from preflight.module_support.by_runtime import WINDOWS
 from preflight.scripting.posix import ACL
 from preflight.targets.connect_steps import observe_steps
 

@@ -20,9 +20,9 @@ from preflight.events.bus import Bus
 from preflight.interfaces.effects import GuardPath, Touch
 from preflight.interfaces.module import Args, Module, Requirements, TaskContext
 from preflight.interfaces.transfers import Transfers
+from preflight.module_support.by_runtime import WITH_DEVICES
+from preflight.module_support.effects import plugin_effects
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.support.by_runtime import WITH_DEVICES
-from preflight.modules.support.effects import plugin_effects
 from preflight.notes.changes import ChangeSettings
 from preflight.notes.keeper import NoteSettings
 from preflight.plan.planner import TargetPlan
@@ -247,7 +247,7 @@ def builtin_inputs(name: str) -> ModuleInputs:
 
 
 async def _list_paths(touches: Sequence[Touch], ctx: TaskContext) -> dict[str, str]:
-    from preflight.modules.transfers.listing import list_paths  # most runs never need its imports
+    from preflight.transfers.listing import list_paths  # most runs never need its imports
 
     return await list_paths(touches, ctx)
 

@@ -13,7 +13,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:  # listing the names must not import it
-    from preflight.modules.support.builtin import Builtin
+    from preflight.module_support.builtin import Builtin
 
 _FILES = (
     "archive",

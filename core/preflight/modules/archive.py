@@ -82,6 +82,29 @@ from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.transfers import Part, Savings
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import (
+    claims_on,
+    excludes,
+    guard_path_of,
+    path_in,
+    with_permissions,
+)
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.params import (
+    Account,
+    ControllerPath,
+    Path_,
+    bind,
+    is_windows_path,
+    refuse_windows_path,
+    source_file,
+)
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import NEED, expect
+from preflight.module_support.trial import Machine, Trial
 from preflight.modules.apps.launcher import AppName
 from preflight.modules.archives.reading import (
     Index,
@@ -95,62 +118,39 @@ from preflight.modules.archives.reading import (
 )
 from preflight.modules.folders.comparison import Comparison, inspect_folder, scan_dest
 from preflight.modules.folders.update import update_folder
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import (
-    claims_on,
-    excludes,
-    guard_path_of,
-    path_in,
-    with_permissions,
-)
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.params import (
-    Account,
-    ControllerPath,
-    Path_,
-    bind,
-    is_windows_path,
-    refuse_windows_path,
-    source_file,
-)
-from preflight.modules.support.script_output import NEED, expect
-from preflight.modules.support.trial import Machine, Trial
 from preflight.modules.sync import expect_apart, is_controller
-from preflight.modules.transfers.deletion import (
+from preflight.sources.digests import DIGESTS, file_digest
+from preflight.sources.lfs import Identity, pull_advice
+from preflight.system import packed
+from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread
+from preflight.transfers.deletion import (
     deletion_claims,
     expect_absolute,
     expect_deletable,
     expect_valid_build,
     is_content,
 )
-from preflight.modules.transfers.excludes import Excludes, keep_patterns
-from preflight.modules.transfers.goal import Goal, Item, Items
-from preflight.modules.transfers.hashing import fill_digests
-from preflight.modules.transfers.listed_files import (
+from preflight.transfers.excludes import Excludes, keep_patterns
+from preflight.transfers.goal import Goal, Item, Items
+from preflight.transfers.hashing import fill_digests
+from preflight.transfers.listed_files import (
     ListedFile,
     expect_unwritten,
     identity_of,
 )
-from preflight.modules.transfers.names import match_names
-from preflight.modules.transfers.reconnecting import reconnecting
-from preflight.modules.transfers.scratch import Scratch, shared_scratch
-from preflight.modules.transfers.staging import Staging, disk_bytes, expect_space, folders_of
-from preflight.modules.transfers.target_files import inspect_path, remote_content
-from preflight.modules.transfers.tree import (
+from preflight.transfers.names import match_names
+from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.scratch import Scratch, shared_scratch
+from preflight.transfers.staging import Staging, disk_bytes, expect_space, folders_of
+from preflight.transfers.target_files import inspect_path, remote_content
+from preflight.transfers.tree import (
     STAGING_NAME,
     Entry,
     Tree,
     stays_inside,
     without_excluded,
 )
-from preflight.sources.digests import DIGESTS, file_digest
-from preflight.sources.lfs import Identity, pull_advice
-from preflight.system import packed
-from preflight.system.listing import first_few
-from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.

@@ -29,10 +29,10 @@ import msgspec
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import WITH_DEVICES
-from preflight.modules.support.effects import no_effects
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import WITH_DEVICES
+from preflight.module_support.effects import no_effects
+from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.project.nested import as_dict
 from preflight.project.templating.scope import Scope
 from preflight.project.templating.template import evaluate_condition

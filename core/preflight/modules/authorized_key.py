@@ -61,21 +61,12 @@ from preflight.events import Change
 from preflight.interfaces.effects import CONTENT, EXISTENCE, Claim, Effects, on_path
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.paths.inspection import (
-    MAX_SHOWN_BYTES,
-    PathState,
-    expect_file,
-    expect_writable,
-    read_path,
-    too_large_error,
-)
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.key_lines import KeyLine, parse_key_line
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.key_lines import KeyLine, parse_key_line
+from preflight.module_support.params import (
     ControllerPath,
     Path_,
     bind,
@@ -83,10 +74,19 @@ from preflight.modules.support.params import (
     refuse_windows_path,
     source_text,
 )
-from preflight.modules.support.script_output import NEED, assign, expect, padded
-from preflight.modules.transfers.content import content_of, put_content
-from preflight.modules.transfers.posix import PROLOGUE
+from preflight.module_support.paths.inspection import (
+    MAX_SHOWN_BYTES,
+    PathState,
+    expect_file,
+    expect_writable,
+    read_path,
+    too_large_error,
+)
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import NEED, assign, expect, padded
 from preflight.project.nested import texts_in
+from preflight.transfers.content import content_of, put_content
+from preflight.transfers.posix import PROLOGUE
 from preflight.warnings import Warn
 
 _User = Annotated[

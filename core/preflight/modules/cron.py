@@ -60,11 +60,11 @@ from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
-from preflight.modules.support.base import Applied, Diff, StateModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on, configured_by
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.module_support.base import Applied, Diff, StateModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 

@@ -18,10 +18,10 @@ import msgspec
 
 from preflight.events import Diagnostic
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import WITH_DEVICES
-from preflight.modules.support.effects import no_effects
-from preflight.modules.support.params import invalid
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import WITH_DEVICES
+from preflight.module_support.effects import no_effects
+from preflight.module_support.params import invalid
 from preflight.project.nested import as_dict, as_list
 
 _MAX_CHARS = 64 * 1024

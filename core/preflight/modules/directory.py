@@ -39,24 +39,12 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.paths.inspection import (
-    GUARDED_PARENTS,
-    PROTECTED,
-    PathState,
-    dangling_link_error,
-    expect_creatable,
-    expect_writable,
-    lint_wildcard,
-    parse_path,
-    path_script,
-)
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, PosixModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, ensured, is_absent, with_permissions
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, PosixModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, ensured, is_absent, with_permissions
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.params import (
     Access,
     Account,
     Mode,
@@ -69,8 +57,20 @@ from preflight.modules.support.params import (
     refuse_windows_path,
     validate_access,
 )
-from preflight.modules.support.script_output import assign
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.paths.inspection import (
+    GUARDED_PARENTS,
+    PROTECTED,
+    PathState,
+    dangling_link_error,
+    expect_creatable,
+    expect_writable,
+    lint_wildcard,
+    parse_path,
+    path_script,
+)
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import assign
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.project.parsing.modes import known_mode, parse_mode
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.warnings import NamedWarning, Warn

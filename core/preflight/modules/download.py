@@ -74,14 +74,12 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.transfers import Part
-from preflight.modules.paths.inspection import PathState, expect_file, expect_writable
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import content_claims, ensured, with_permissions
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import content_claims, ensured, with_permissions
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.params import (
     Account,
     Mode,
     Path_,
@@ -90,27 +88,29 @@ from preflight.modules.support.params import (
     bind,
     refuse_windows_path,
 )
-from preflight.modules.support.script_output import expect
-from preflight.modules.transfers.content import content_at, put_content
-from preflight.modules.transfers.downloads import (
+from preflight.module_support.paths.inspection import PathState, expect_file, expect_writable
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import expect
+from preflight.module_support.web.urls import display_url, parse_url
+from preflight.project.parsing.modes import parse_mode
+from preflight.project.settings import Duration, parse_duration
+from preflight.redaction import is_private_mode
+from preflight.transfers.content import content_at, put_content
+from preflight.transfers.downloads import (
     ControllerSpool,
     Download,
     Spool,
     TargetSpool,
 )
-from preflight.modules.transfers.scratch import shared_scratch
-from preflight.modules.transfers.staging import folders_of, staged_name
-from preflight.modules.transfers.target_files import (
+from preflight.transfers.scratch import shared_scratch
+from preflight.transfers.staging import folders_of, staged_name
+from preflight.transfers.target_files import (
     diff_leftover,
     inspect_path,
     open_staging_beside,
     remove_leftover,
     remove_staging,
 )
-from preflight.modules.web.urls import display_url, parse_url
-from preflight.project.parsing.modes import parse_mode
-from preflight.project.settings import Duration, parse_duration
-from preflight.redaction import is_private_mode
 from preflight.warnings import NamedWarning, Warn
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)

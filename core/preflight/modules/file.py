@@ -102,28 +102,18 @@ from preflight.interfaces.module import (
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import LARGE_BYTES, Savings
-from preflight.modules.paths.inspection import (
-    PathState,
-    digest_script,
-    expect_file,
-    expect_writable,
-    lint_wildcard,
-    parse_path,
-    path_script,
-)
-from preflight.modules.paths.permissions import Permissions, executable_mode
-from preflight.modules.support.base import Applied, Diff, PosixModule, StateModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
-from preflight.modules.support.effects import (
+from preflight.module_support.base import Applied, Diff, PosixModule, StateModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
+from preflight.module_support.effects import (
     claims_on,
     content_claims,
     ensured,
     is_absent,
     with_permissions,
 )
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.params import (
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.params import (
     Access,
     Account,
     ControllerPath,
@@ -139,8 +129,24 @@ from preflight.modules.support.params import (
     source_file,
     validate_access,
 )
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
-from preflight.modules.transfers.content import (
+from preflight.module_support.paths.inspection import (
+    PathState,
+    digest_script,
+    expect_file,
+    expect_writable,
+    lint_wildcard,
+    parse_path,
+    path_script,
+)
+from preflight.module_support.paths.permissions import Permissions, executable_mode
+from preflight.module_support.trial import Machine, Trial, ensure_trial
+from preflight.project.parsing.modes import known_mode, leaves_reading_open, parse_mode
+from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
+from preflight.project.playbook.model import OtherModule, TaskSpec
+from preflight.redaction import is_private_mode, redact_content
+from preflight.sources.lfs import pull_advice, read_pointer
+from preflight.system import packed
+from preflight.transfers.content import (
     Content,
     Digest,
     content_at,
@@ -148,29 +154,23 @@ from preflight.modules.transfers.content import (
     display_content,
     put_content,
 )
-from preflight.modules.transfers.digests import known_digest, remember_digest
-from preflight.modules.transfers.listed_files import ListedFile
-from preflight.modules.transfers.reconnecting import reconnecting
-from preflight.modules.transfers.saved_source import rereading
-from preflight.modules.transfers.staging import (
+from preflight.transfers.digests import known_digest, remember_digest
+from preflight.transfers.listed_files import ListedFile
+from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.saved_source import rereading
+from preflight.transfers.staging import (
     disk_bytes,
     estimate_file,
     expect_space,
     with_sent,
 )
-from preflight.modules.transfers.target_files import (
+from preflight.transfers.target_files import (
     diff_leftover,
     has_leftover,
     remote_content,
     remove_leftover,
 )
-from preflight.modules.transfers.validator import check_validator, expect_valid
-from preflight.project.parsing.modes import known_mode, leaves_reading_open, parse_mode
-from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
-from preflight.project.playbook.model import OtherModule, TaskSpec
-from preflight.redaction import is_private_mode, redact_content
-from preflight.sources.lfs import pull_advice, read_pointer
-from preflight.system import packed
+from preflight.transfers.validator import check_validator, expect_valid
 from preflight.warnings import NamedWarning, Warn
 
 EMPTY = content_of(b"")
@@ -279,7 +279,7 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         """Return whether it lacks the executable bit, and no other task may set its mode."""
         if not self.is_program or state.kind != "file" or state.mode & S_IXUSR:
             return False
-        from preflight.modules.transfers.other_tasks import is_named_by_others
+        from preflight.transfers.other_tasks import is_named_by_others
 
         return not is_named_by_others(self.path, ctx)
 
@@ -512,7 +512,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         state = self.parse(file, await ctx.exec(self.inspect_script(file, ctx), short=True))
         remember_digest(file.path, state.signature, state.sha256, ctx)
         if file.cannot_run(state, ctx):
-            from preflight.modules.transfers.programs import file_may_become_executable
+            from preflight.transfers.programs import file_may_become_executable
 
             is_allowed = await file_may_become_executable(state, ctx)
             state = msgspec.structs.replace(state, becomes_executable=is_allowed)

@@ -100,7 +100,28 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.paths.inspection import (
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
+from preflight.module_support.effects import is_absent
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.line_edit import (
+    DEFAULT_MARKER,
+    MAX_BYTES,
+    TOO_LARGE,
+    Edited,
+    LineEdit,
+)
+from preflight.module_support.params import (
+    Path_,
+    Scalar,
+    as_text,
+    bind,
+    invalid,
+    quote_path,
+    refuse_windows_path,
+)
+from preflight.module_support.paths.inspection import (
     ANY,
     MAX_SHOWN_BYTES,
     PathState,
@@ -110,33 +131,12 @@ from preflight.modules.paths.inspection import (
     path_script,
     read_path,
 )
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
-from preflight.modules.support.effects import is_absent
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.line_edit import (
-    DEFAULT_MARKER,
-    MAX_BYTES,
-    TOO_LARGE,
-    Edited,
-    LineEdit,
-)
-from preflight.modules.support.params import (
-    Path_,
-    Scalar,
-    as_text,
-    bind,
-    invalid,
-    quote_path,
-    refuse_windows_path,
-)
-from preflight.modules.support.script_output import expect
-from preflight.modules.support.trial import Machine, Trial
-from preflight.modules.transfers.content import content_of, display_content, put_content
-from preflight.modules.transfers.validator import check_validator, expect_valid
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import expect
+from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import redact_content, without_context
+from preflight.transfers.content import content_of, display_content, put_content
+from preflight.transfers.validator import check_validator, expect_valid
 from preflight.warnings import NamedWarning, Warn
 
 _Pattern = Annotated[

@@ -59,6 +59,14 @@ from preflight.errors import ModuleError
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
+from preflight.module_support.base import Applied, Diff, StateModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import bind, invalid, refuse_windows_params
+from preflight.module_support.script_output import NEED, NO_TOOL, expect, flush
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.firewalls import firewalld, ufw
 from preflight.modules.firewalls.entries import (
     ALL_ADDRESSES,
@@ -67,14 +75,6 @@ from preflight.modules.firewalls.entries import (
     FirewallEntry,
     InboundSsh,
 )
-from preflight.modules.support.base import Applied, Diff, StateModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, configured_by
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import bind, invalid, refuse_windows_params
-from preflight.modules.support.script_output import NEED, NO_TOOL, expect, flush
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.firewall_rule import (
     FirewallRuleParams,
     bind_firewall_rule,

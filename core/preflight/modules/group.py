@@ -20,14 +20,14 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, configured_by
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.script_output import LOOK_UP, NEED, assign, expect, fields, flush
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import bind, invalid
+from preflight.module_support.script_output import LOOK_UP, NEED, assign, expect, fields, flush
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.user import POSIX_NAME, AccountId, GroupName
 
 _INSPECT = """

@@ -30,13 +30,13 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import bind
-from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import bind
+from preflight.module_support.script_output import NEED, assign, expect, fields, flush
 from preflight.warnings import NamedWarning, Warn
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"

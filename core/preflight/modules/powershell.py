@@ -39,21 +39,12 @@ from preflight.errors import ModuleError, NotStartedError, Reason
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.shell import (
-    CREATE_MARKER,
-    NO_FOLDER,
-    CommandModule,
-    Script,
-    folder_failure,
-    lint_command,
-    validate_env,
-)
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.discards import with_discards
-from preflight.modules.support.effects import command_effects
-from preflight.modules.support.elevation import Elevation
-from preflight.modules.support.params import (
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.discards import with_discards
+from preflight.module_support.effects import command_effects
+from preflight.module_support.elevation import Elevation
+from preflight.module_support.params import (
     ControllerPath,
     Path_,
     Scalar,
@@ -63,7 +54,7 @@ from preflight.modules.support.params import (
     quote_path,
     source_text,
 )
-from preflight.modules.support.script_output import (
+from preflight.module_support.script_output import (
     MAX_MESSAGE_CHARS,
     NO_TOOL,
     assign,
@@ -72,7 +63,16 @@ from preflight.modules.support.script_output import (
     expect,
     only_line,
 )
-from preflight.modules.support.trial import Machine, Trial
+from preflight.module_support.trial import Machine, Trial
+from preflight.modules.shell import (
+    CREATE_MARKER,
+    NO_FOLDER,
+    CommandModule,
+    Script,
+    folder_failure,
+    lint_command,
+    validate_env,
+)
 from preflight.project.playbook.model import OtherModule
 from preflight.warnings import Warn
 

@@ -46,11 +46,11 @@ from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.effects import READS_EVERYTHING, Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import bind
-from preflight.modules.support.script_output import NEED, assign, error_summary, expect, fields
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import bind
+from preflight.module_support.script_output import NEED, assign, error_summary, expect, fields
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import Duration, parse_duration
 from preflight.system.atomic import atomic_write

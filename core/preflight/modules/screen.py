@@ -81,11 +81,11 @@ from msgspec import Meta
 from preflight.control import bind_kill_event
 from preflight.errors import ConfigError, ModuleError, PreflightError, Reason, TargetError
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE
+from preflight.module_support.effects import no_effects
+from preflight.module_support.params import ControllerPath, bind, invalid, source_file
 from preflight.modules.capture import MAX_BYTES, capture
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE
-from preflight.modules.support.effects import no_effects
-from preflight.modules.support.params import ControllerPath, bind, invalid, source_file
 from preflight.project.nested import texts_in
 from preflight.project.settings import Duration, parse_duration
 from preflight.system import packed

@@ -74,13 +74,13 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import Applied, Diff, PosixModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, configured_by
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import bind, invalid, refuse_windows_params
-from preflight.modules.support.script_output import (
+from preflight.module_support.base import Applied, Diff, PosixModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import bind, invalid, refuse_windows_params
+from preflight.module_support.script_output import (
     NEED,
     assign,
     error_summary,
@@ -88,14 +88,14 @@ from preflight.modules.support.script_output import (
     fields,
     flush,
 )
-from preflight.modules.support.systemd import (
+from preflight.module_support.systemd import (
     RELOAD,
     config_names,
     configures,
     files_changed,
     is_listening,
 )
-from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
+from preflight.module_support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.user import AccountName
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn

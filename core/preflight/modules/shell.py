@@ -89,11 +89,11 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import KILLED_CHILDREN, SHARES_SHELL, ExecResult
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.discards import with_discards
-from preflight.modules.support.effects import command_effects
-from preflight.modules.support.params import (
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.discards import with_discards
+from preflight.module_support.effects import command_effects
+from preflight.module_support.params import (
     Path_,
     Scalar,
     as_text,
@@ -102,13 +102,13 @@ from preflight.modules.support.params import (
     is_windows_path,
     quote_path,
 )
-from preflight.modules.support.script_output import (
+from preflight.module_support.script_output import (
     MAX_MESSAGE_CHARS,
     error_lines,
     expect,
     only_line,
 )
-from preflight.modules.support.trial import Machine, Trial
+from preflight.module_support.trial import Machine, Trial
 from preflight.project.nested import as_list
 from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action

@@ -40,10 +40,10 @@ import msgspec
 
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.params import Path_, bind, quote_path, refuse_windows_path
-from preflight.modules.support.script_output import NEED, assign, expect, fields
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.params import Path_, bind, quote_path, refuse_windows_path
+from preflight.module_support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
 from preflight.scripting.posix import IS_MISSING, STAT
 from preflight.warnings import NamedWarning, Warn

@@ -31,21 +31,12 @@ from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.modules.paths.inspection import (
-    PathState,
-    expect_creatable,
-    expect_writable,
-    lint_wildcard,
-    parse_path,
-    path_script,
-)
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, ensured, is_absent, path_in
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, ensured, is_absent, path_in
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import (
     Account,
     Path_,
     bind,
@@ -53,10 +44,19 @@ from preflight.modules.support.params import (
     quote_path,
     refuse_windows_path,
 )
-from preflight.modules.support.script_output import assign, padded
-from preflight.modules.support.trial import Machine, Trial
-from preflight.modules.transfers.links import REPLACE_LINK
+from preflight.module_support.paths.inspection import (
+    PathState,
+    expect_creatable,
+    expect_writable,
+    lint_wildcard,
+    parse_path,
+    path_script,
+)
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.script_output import assign, padded
+from preflight.module_support.trial import Machine, Trial
 from preflight.project.playbook.model import OtherModule, TaskSpec
+from preflight.transfers.links import REPLACE_LINK
 from preflight.warnings import NamedWarning
 
 _INSPECT = r"""

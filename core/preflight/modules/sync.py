@@ -52,19 +52,12 @@ from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.transfers import Savings
-from preflight.modules.apps.launcher import AppName
-from preflight.modules.folders.comparison import Comparison, compare, inspect_folder, scan_dest
-from preflight.modules.folders.ignored_files import IgnoredFiles
-from preflight.modules.folders.lfs import lacking_error
-from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
-from preflight.modules.folders.update import Updated, update_folder
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime, is_windows
-from preflight.modules.support.effects import excludes, with_permissions
-from preflight.modules.support.elevation import in_protected_folder
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
+from preflight.module_support.effects import excludes, with_permissions
+from preflight.module_support.elevation import in_protected_folder
+from preflight.module_support.params import (
     Account,
     ControllerPath,
     Mode,
@@ -73,8 +66,18 @@ from preflight.modules.support.params import (
     invalid,
     refuse_windows_path,
 )
-from preflight.modules.support.trial import Machine, Trial
-from preflight.modules.transfers.deletion import (
+from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.trial import Machine, Trial
+from preflight.modules.apps.launcher import AppName
+from preflight.modules.folders.comparison import Comparison, compare, inspect_folder, scan_dest
+from preflight.modules.folders.ignored_files import IgnoredFiles
+from preflight.modules.folders.lfs import lacking_error
+from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
+from preflight.modules.folders.update import Updated, update_folder
+from preflight.project.parsing.modes import RelativeMode, parse_mode
+from preflight.system import packed
+from preflight.system.threads import run_in_thread
+from preflight.transfers.deletion import (
     deletion_claims,
     expect_absolute,
     expect_deletable,
@@ -82,30 +85,27 @@ from preflight.modules.transfers.deletion import (
     is_content,
     is_placeholder,
 )
-from preflight.modules.transfers.excludes import Excludes, keep_patterns
-from preflight.modules.transfers.goal import Goal, Item, Items
-from preflight.modules.transfers.hashing import fill_digests
-from preflight.modules.transfers.listed_files import expect_unwritten
-from preflight.modules.transfers.names import match_names
-from preflight.modules.transfers.postponed import find_postponed
-from preflight.modules.transfers.reconnecting import reconnecting
-from preflight.modules.transfers.saved_source import REREADS
-from preflight.modules.transfers.source_folder import (
+from preflight.transfers.excludes import Excludes, keep_patterns
+from preflight.transfers.goal import Goal, Item, Items
+from preflight.transfers.hashing import fill_digests
+from preflight.transfers.listed_files import expect_unwritten
+from preflight.transfers.names import match_names
+from preflight.transfers.postponed import find_postponed
+from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.saved_source import REREADS
+from preflight.transfers.source_folder import (
     as_listed,
     linked_file,
     scan_source,
     unsupported_entry,
     walk_source,
 )
-from preflight.modules.transfers.staging import OvertakenError, Staging, folders_of
-from preflight.modules.transfers.tree import (
+from preflight.transfers.staging import OvertakenError, Staging, folders_of
+from preflight.transfers.tree import (
     STAGING_NAME,
     Tree,
     without_excluded,
 )
-from preflight.project.parsing.modes import RelativeMode, parse_mode
-from preflight.system import packed
-from preflight.system.threads import run_in_thread
 
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

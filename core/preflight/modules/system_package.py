@@ -71,6 +71,19 @@ from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on_each, configured_by
+from preflight.module_support.params import (
+    ControllerPath,
+    Path_,
+    Scalar,
+    as_text,
+    bind,
+    invalid,
+    source_file,
+)
+from preflight.module_support.script_output import NO_TOOL, error_summary, expect, fields
 from preflight.modules.packages.files import header_of, identify
 from preflight.modules.packages.playbook import pinned_packages, wanted_packages
 from preflight.modules.packages.scripts import (
@@ -82,22 +95,9 @@ from preflight.modules.packages.scripts import (
     query_script,
     upgrades_script,
 )
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on_each, configured_by
-from preflight.modules.support.params import (
-    ControllerPath,
-    Path_,
-    Scalar,
-    as_text,
-    bind,
-    invalid,
-    source_file,
-)
-from preflight.modules.support.script_output import NO_TOOL, error_summary, expect, fields
-from preflight.modules.transfers.content import content_at, put_content
 from preflight.plan.review import LEFT_OUT
 from preflight.project.settings import Duration, parse_duration
+from preflight.transfers.content import content_at, put_content
 from preflight.warnings import NamedWarning, Warn
 
 # apt reads a trailing hyphen as "remove"; leading punctuation would be an option or a group.

@@ -19,12 +19,12 @@ from msgspec import Meta
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.script_output import NEED, assign, expect, fields, flush
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on
+from preflight.module_support.params import bind, invalid
+from preflight.module_support.script_output import NEED, assign, expect, fields, flush
 
 _IANA_NAME = re.compile(r"(?!localtime$)[A-Za-z][\w+-]*(/[\w+-]+)*", re.ASCII)
 _INSPECT = """

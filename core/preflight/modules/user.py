@@ -65,13 +65,13 @@ from preflight.events.masking.names import PASSWORD_HASH
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.by_runtime import EVERYWHERE, ByRuntime
-from preflight.modules.support.effects import claims_on, configured_by
-from preflight.modules.support.elevation import ALWAYS
-from preflight.modules.support.params import Account as NameOrId
-from preflight.modules.support.params import (
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.elevation import ALWAYS
+from preflight.module_support.params import Account as NameOrId
+from preflight.module_support.params import (
     Path_,
     Scalar,
     as_text,
@@ -79,7 +79,7 @@ from preflight.modules.support.params import (
     invalid,
     refuse_windows_params,
 )
-from preflight.modules.support.script_output import (
+from preflight.module_support.script_output import (
     LOOK_UP,
     NEED,
     assign,
@@ -89,7 +89,7 @@ from preflight.modules.support.script_output import (
     flush,
     padded,
 )
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.warnings import NamedWarning, Warn
 
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")

@@ -21,8 +21,8 @@ from typing import NamedTuple, cast
 from preflight.errors import Problem
 from preflight.interfaces.effects import EXISTENCE, Claim
 from preflight.interfaces.resources import path_resource
+from preflight.module_support.builtin import Builtin
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.support.builtin import Builtin
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.parsing.modes import modes_contradict

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from preflight.modules.support.effects import is_absent
+from preflight.module_support.effects import is_absent
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.parsing.text_file import decode, read_limited

@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from preflight.errors import PreflightError
-from preflight.modules.support.effects import is_absent
+from preflight.module_support.effects import is_absent
 from preflight.plan.offline import OfflineRenderer
 from preflight.project.nested import as_list
 from preflight.project.playbook.model import TaskSpec

@@ -15,9 +15,9 @@ from preflight.advice import Advice
 from preflight.errors import ModuleError, PreflightError, Problem
 from preflight.interfaces.shares import share_error
 from preflight.interfaces.target import NO_SHELL, Become
+from preflight.module_support.by_runtime import WINDOWS, ValidatesOnRuntime
+from preflight.module_support.params import bind, describe_violations, is_windows_path
 from preflight.modules import BUILTINS, is_builtin
-from preflight.modules.support.by_runtime import WINDOWS, ValidatesOnRuntime
-from preflight.modules.support.params import bind, describe_violations, is_windows_path
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import CachedSchemas, become_refusal, may_become

@@ -18,9 +18,9 @@ from typing import NamedTuple, get_args
 import msgspec
 from msgspec import inspect as types
 
+from preflight.module_support.builtin import Builtin, Category
+from preflight.module_support.by_runtime import EVERYWHERE, WINDOWS
 from preflight.modules import BUILTINS, reference_text
-from preflight.modules.support.builtin import Builtin, Category
-from preflight.modules.support.by_runtime import EVERYWHERE, WINDOWS
 from preflight.project.playbook.ansible import equivalents
 from preflight.project.templating.ansible_names import NAMES
 

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from preflight.modules.support.base import REBOOT_NOTE
+from preflight.module_support.base import REBOOT_NOTE
 from preflight.system.boot import boot_id
 from tests.support.command import PLUGINS, environment, preflight
 from tests.support.preloaded import HEADLESS

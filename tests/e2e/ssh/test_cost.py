@@ -11,7 +11,6 @@ from unittest import mock
 
 import pytest
 
-from preflight.modules.transfers.delta.sender import Sender
 from preflight.notes.changes import file_prefix
 from preflight.notes.storage import write_file
 from preflight.run.target import prefetch
@@ -19,6 +18,7 @@ from preflight.run.task import check_batching
 from preflight.targets.posix import lease
 from preflight.targets.ssh.connection import Channel
 from preflight.targets.ssh.shell import RemoteShell
+from preflight.transfers.delta.sender import Sender
 from tests.support.bench_peers import mixed_tasks
 from tests.support.bench_run import Usage
 from tests.support.builtin_run import run_tasks

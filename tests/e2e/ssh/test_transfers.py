@@ -12,7 +12,7 @@ import pytest
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.transfers import staging
+from preflight.transfers import staging
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
 from tests.support.small_updates import check_small_updates

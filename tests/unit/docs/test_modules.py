@@ -10,9 +10,9 @@ import pytest
 import yaml
 
 from preflight.engine.preparation import try_prepare
+from preflight.module_support.params import bind
+from preflight.module_support.trial import Machine
 from preflight.modules import BUILTINS, reference_text
-from preflight.modules.support.params import bind
-from preflight.modules.support.trial import Machine
 from preflight.project.playbook.ansible import by_name
 from preflight.request import Request
 from preflight_tui.command.shared.module_reference import (

@@ -22,12 +22,12 @@ from msgspec import Meta
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
+from preflight.module_support.by_runtime import ByRuntime, is_windows
+from preflight.module_support.script_output import error_summary, expect
 from preflight.modules.apps.records import read_settings
-from preflight.modules.support.by_runtime import ByRuntime, is_windows
-from preflight.modules.support.script_output import error_summary, expect
-from preflight.modules.transfers.folders import Commit
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.tree import Tree, parent_of
+from preflight.transfers.folders import Commit
+from preflight.transfers.names import fold_name
+from preflight.transfers.tree import Tree, parent_of
 from preflight.warnings import Warn, script_warning
 
 AppName = Annotated[

@@ -27,10 +27,10 @@ from preflight.modules.apps.records import (
     short_digest,
 )
 from preflight.modules.apps.stamps import stamped_files
-from preflight.modules.transfers.goal import Goal, Items
-from preflight.modules.transfers.hashing import fill_digests
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.tree import Entry, Tree, without_excluded
+from preflight.transfers.goal import Goal, Items
+from preflight.transfers.hashing import fill_digests
+from preflight.transfers.names import fold_name
+from preflight.transfers.tree import Entry, Tree, without_excluded
 
 Versions = dict[str, list[str]]
 

@@ -9,7 +9,7 @@ import msgspec
 
 from preflight.errors import Reason, TargetError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.transfers.tree import Tree
+from preflight.transfers.tree import Tree
 
 _WINDOWS_FOLDER = "C:/Program Files/Preflight Apps"
 POSIX_FOLDER = "/etc/preflight"

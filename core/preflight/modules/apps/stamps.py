@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.records import folder_record, read_record, short_digest
-from preflight.modules.transfers.tree import Tree
+from preflight.transfers.tree import Tree
 
 _SUFFIX = ".manifest"
 

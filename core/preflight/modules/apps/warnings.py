@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence, Set
 
 from preflight.advice import Advice
 from preflight.modules.apps.manifest import Manifest
-from preflight.modules.transfers.excludes import Excludes
-from preflight.modules.transfers.goal import Goal, Items
-from preflight.modules.transfers.plan import SyncPlan
-from preflight.modules.transfers.tree import Tree, parent_of, stays_inside, without_excluded
 from preflight.system.listing import first_few
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.goal import Goal, Items
+from preflight.transfers.plan import SyncPlan
+from preflight.transfers.tree import Tree, parent_of, stays_inside, without_excluded
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMED = 10

@@ -22,12 +22,12 @@ from typing import IO, NamedTuple, cast
 import msgspec
 
 from preflight.modules.archives.zip_streams import open_member
-from preflight.modules.transfers.tree import MAX_DEPTH, Kind, parent_of, without_dots
 from preflight.sources.digest_cache import load_digests, save_digests
 from preflight.sources.lfs import read_pointer
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
 from preflight.text import format_bytes
+from preflight.transfers.tree import MAX_DEPTH, Kind, parent_of, without_dots
 
 MAX_ENTRIES = 100_000
 _MAX_NAMES_CHARS = 20_000_000

@@ -8,8 +8,8 @@ import re
 import shlex
 from collections.abc import Iterator, Sequence
 
+from preflight.module_support.params import invalid
 from preflight.modules.firewalls.entries import ANY, FirewallEntry, InboundSsh, has_port
-from preflight.modules.support.params import invalid
 
 INSPECT = """
 for listing in --list-all-policies --list-all-zones; do

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from preflight.errors import ModuleError
+from preflight.module_support.params import invalid
 from preflight.modules.firewalls.entries import (
     ALL_ADDRESSES,
     ANY,
@@ -15,7 +16,6 @@ from preflight.modules.firewalls.entries import (
     InboundSsh,
     has_address,
 )
-from preflight.modules.support.params import invalid
 
 # "ufw status" lists nothing while ufw is inactive. These lines are what ufw itself reads back.
 INSPECT = """

@@ -14,40 +14,40 @@ from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.transfers import Part, Savings
+from preflight.module_support.base import Diff
+from preflight.module_support.by_runtime import is_windows
+from preflight.module_support.paths.inspection import link_warnings
+from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
-from preflight.modules.paths.inspection import link_warnings
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.support.base import Diff
-from preflight.modules.support.by_runtime import is_windows
-from preflight.modules.transfers.deletion import check_emptying
-from preflight.modules.transfers.delta.bases import (
+from preflight.system.listing import first_few
+from preflight.transfers.deletion import check_emptying
+from preflight.transfers.delta.bases import (
     PATCHED_BYTES,
     OldFiles,
     new_files,
     old_versions,
 )
-from preflight.modules.transfers.excludes import SQLITE_JOURNALS, Excludes
-from preflight.modules.transfers.folders import Commit
-from preflight.modules.transfers.goal import Goal, Items
-from preflight.modules.transfers.hashing import fill_digests
-from preflight.modules.transfers.links import fill_links
-from preflight.modules.transfers.other_tasks import (
+from preflight.transfers.excludes import SQLITE_JOURNALS, Excludes
+from preflight.transfers.folders import Commit
+from preflight.transfers.goal import Goal, Items
+from preflight.transfers.hashing import fill_digests
+from preflight.transfers.links import fill_links
+from preflight.transfers.other_tasks import (
     managed_by_others,
     overwrite_warnings,
     set_by_others,
     shared_folder_warnings,
 )
-from preflight.modules.transfers.plan import SyncPlan, files_at_risk
-from preflight.modules.transfers.posix import PosixFolders
-from preflight.modules.transfers.programs import may_become_executable, not_executable
-from preflight.modules.transfers.room import expect_room, find_moved, is_short
-from preflight.modules.transfers.staging import estimate, folders_of
-from preflight.modules.transfers.tree import Tree, kept_names, parent_of
-from preflight.system.listing import first_few
+from preflight.transfers.plan import SyncPlan, files_at_risk
+from preflight.transfers.posix import PosixFolders
+from preflight.transfers.programs import may_become_executable, not_executable
+from preflight.transfers.room import expect_room, find_moved, is_short
+from preflight.transfers.staging import estimate, folders_of
+from preflight.transfers.tree import Tree, kept_names, parent_of
 from preflight.warnings import NamedWarning, Warn
 
 

@@ -29,6 +29,7 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
+from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
 from preflight.modules.folders.saving import SavedFolder
@@ -38,14 +39,6 @@ from preflight.modules.folders.undoing import (
     named,
     not_noted_warning,
 )
-from preflight.modules.paths.permissions import Permissions
-from preflight.modules.transfers.deletion import is_content, is_placeholder
-from preflight.modules.transfers.digests import digests_known_since
-from preflight.modules.transfers.goal import Goal
-from preflight.modules.transfers.hashing import fill_digests
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.other_tasks import managed_by_others, set_by_others
-from preflight.modules.transfers.tree import Tree
 from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
@@ -63,6 +56,13 @@ from preflight.sources.digests import DIGESTS
 from preflight.sources.git_ignored import ANY_NAME, Ignored, find_in_lfs
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
 from preflight.system.threads import run_in_thread
+from preflight.transfers.deletion import is_content, is_placeholder
+from preflight.transfers.digests import digests_known_since
+from preflight.transfers.goal import Goal
+from preflight.transfers.hashing import fill_digests
+from preflight.transfers.names import fold_name
+from preflight.transfers.other_tasks import managed_by_others, set_by_others
+from preflight.transfers.tree import Tree
 from preflight.warnings import NamedWarning, Warn
 
 _DOUBTFUL = History(is_doubtful=True)

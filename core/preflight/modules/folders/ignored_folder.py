@@ -20,11 +20,6 @@ from msgspec.structs import replace
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.undoing import holds_back, is_forbidden, kept_remark, named
-from preflight.modules.transfers.deletion import is_content
-from preflight.modules.transfers.excludes import Excludes
-from preflight.modules.transfers.goal import Goal
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.tree import Tree
 from preflight.notes.folders import (
     REMOVED,
     FolderNote,
@@ -37,6 +32,11 @@ from preflight.notes.folders import (
     write_folder_note,
 )
 from preflight.sources.sync_memory import SyncedFolder
+from preflight.transfers.deletion import is_content
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.goal import Goal
+from preflight.transfers.names import fold_name
+from preflight.transfers.tree import Tree
 from preflight.warnings import Warn
 
 

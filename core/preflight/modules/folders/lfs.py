@@ -12,12 +12,12 @@ from io import BytesIO
 
 from preflight.errors import SourceError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.transfers.delta.bases import extension
-from preflight.modules.transfers.folders import Commit
-from preflight.modules.transfers.goal import Goal, Items
-from preflight.modules.transfers.tree import Tree
 from preflight.sources.lfs import POINTER_SIZES, pull_advice, read_pointer
 from preflight.system.listing import first_few
+from preflight.transfers.delta.bases import extension
+from preflight.transfers.folders import Commit
+from preflight.transfers.goal import Goal, Items
+from preflight.transfers.tree import Tree
 from preflight.warnings import Warn
 
 

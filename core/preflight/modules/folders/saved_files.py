@@ -20,10 +20,10 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError
 from preflight.interfaces.transfers import LARGE_BYTES
-from preflight.modules.transfers.listed_files import ListedFile, current_identity, identity_of
-from preflight.modules.transfers.saved_source import come_to_rest
-from preflight.modules.transfers.tree import Tree, parent_of
 from preflight.system.listing import first_few
+from preflight.transfers.listed_files import ListedFile, current_identity, identity_of
+from preflight.transfers.saved_source import come_to_rest
+from preflight.transfers.tree import Tree, parent_of
 
 
 class FilesSavedError(Exception):

@@ -23,13 +23,13 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.records import read_settings
-from preflight.modules.transfers.goal import Goal
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.plan import SyncPlan, files_at_risk
-from preflight.modules.transfers.room import is_short
-from preflight.modules.transfers.staging import disk_bytes, expect_space, folders_of
-from preflight.modules.transfers.tree import Tree, parent_of
 from preflight.text import format_bytes
+from preflight.transfers.goal import Goal
+from preflight.transfers.names import fold_name
+from preflight.transfers.plan import SyncPlan, files_at_risk
+from preflight.transfers.room import is_short
+from preflight.transfers.staging import disk_bytes, expect_space, folders_of
+from preflight.transfers.tree import Tree, parent_of
 
 _LATEST_COPIES = 3
 _COPY = re.compile(r"(\d+)_\d{4}-\d\d-\d\d(?:/(.*))?", re.DOTALL)

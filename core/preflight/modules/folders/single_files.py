@@ -25,12 +25,9 @@ from msgspec.structs import replace
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Target
+from preflight.module_support.by_runtime import is_windows
+from preflight.module_support.paths.inspection import PathState
 from preflight.modules.folders.undoing import holds_back_files, not_noted_warning
-from preflight.modules.paths.inspection import PathState
-from preflight.modules.support.by_runtime import is_windows
-from preflight.modules.transfers.listed_files import ListedFile
-from preflight.modules.transfers.names import fold_name
-from preflight.modules.transfers.tree import Tree
 from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
@@ -43,6 +40,9 @@ from preflight.notes.folders import (
 )
 from preflight.sources.sync_memory import SyncedFolder, SyncMemory
 from preflight.system.threads import run_in_thread
+from preflight.transfers.listed_files import ListedFile
+from preflight.transfers.names import fold_name
+from preflight.transfers.tree import Tree
 from preflight.warnings import NamedWarning
 
 

@@ -28,12 +28,12 @@ from preflight.modules.folders.comparison import (
     scan_dest,
 )
 from preflight.modules.folders.saving import BackupCleanup
-from preflight.modules.transfers.links import create_links
-from preflight.modules.transfers.reconnecting import reconnecting
-from preflight.modules.transfers.staged_names import is_trace, new_trace
-from preflight.modules.transfers.staging import folders_of, for_later, with_sent
-from preflight.modules.transfers.tree import STAGING_NAME, Tree
 from preflight.system.listing import first_few
+from preflight.transfers.links import create_links
+from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.staged_names import is_trace, new_trace
+from preflight.transfers.staging import folders_of, for_later, with_sent
+from preflight.transfers.tree import STAGING_NAME, Tree
 
 Stage = Callable[[Comparison], Awaitable[Tree]]
 """Brings the plan's files into the staging folder, verifies them, and returns its listing."""

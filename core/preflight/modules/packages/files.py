@@ -9,8 +9,8 @@ from pathlib import Path
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.params import invalid, quote_path, source_file
-from preflight.modules.support.script_output import NEED, error_summary, expect
+from preflight.module_support.params import invalid, quote_path, source_file
+from preflight.module_support.script_output import NEED, error_summary, expect
 from preflight.system import packed
 
 _DEB_MAGIC, _RPM_MAGIC = b"!<arch>\n", b"\xed\xab\xee\xdb"

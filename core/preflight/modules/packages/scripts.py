@@ -7,8 +7,8 @@ from collections.abc import Collection, Mapping, Sequence
 
 import msgspec
 
+from preflight.module_support.script_output import CLOCK, NEED, assign, flush
 from preflight.modules.packages import apt, dnf
-from preflight.modules.support.script_output import CLOCK, NEED, assign, flush
 
 _BACKENDS = {"apt": apt, "dnf": dnf}
 

@@ -7,11 +7,11 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
+from preflight.module_support.base import Applied, Diff
+from preflight.module_support.params import invalid
+from preflight.module_support.paths.inspection import ANY, PathState
+from preflight.module_support.script_output import expect
 from preflight.modules.authorized_key import AuthorizedKeyModule, AuthorizedKeyParams, KeyFile
-from preflight.modules.paths.inspection import ANY, PathState
-from preflight.modules.support.base import Applied, Diff
-from preflight.modules.support.params import invalid
-from preflight.modules.support.script_output import expect
 from preflight.modules.windows.support.accounts import GROUP_SIDS, SYSTEM_SID
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import run_check

@@ -17,13 +17,13 @@ import msgspec
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import (
     ALWAYS,
 )
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 _WINLOGON = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Winlogon"

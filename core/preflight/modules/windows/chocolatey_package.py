@@ -20,13 +20,13 @@ from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on_each
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on_each
+from preflight.module_support.elevation import (
     ALWAYS,
 )
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.installers import (
     InstallerModule,
     remember_restart,

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import Args
+from preflight.module_support.params import bind
 from preflight.modules.download import DownloadModule, DownloadParams
-from preflight.modules.support.params import bind
 from preflight.modules.windows.file import reject_permissions
 
 

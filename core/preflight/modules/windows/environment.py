@@ -32,14 +32,14 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
-from preflight.modules.support.base import Diff
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Diff
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import (
     Elevation,
 )
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.registry import (
     DesiredKey,
     DesiredValue,

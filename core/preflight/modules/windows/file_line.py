@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import TaskContext
+from preflight.module_support.paths.inspection import ANY
 from preflight.modules.file_line import FileLineModule, FileLineParams, TextFile, text_file
-from preflight.modules.paths.inspection import ANY
 from preflight.modules.windows.target_files import inspect_file
 
 

@@ -12,8 +12,8 @@ from msgspec import Meta
 
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.params import bind, invalid
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.params import bind, invalid
 from preflight.modules.windows.support.scripted import ScriptedModule
 from preflight.warnings import NamedWarning, Warn
 

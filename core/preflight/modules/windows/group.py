@@ -6,9 +6,9 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.params import bind, unsupported_on_windows
 from preflight.modules.group import GroupParams
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.params import bind, unsupported_on_windows
 from preflight.modules.windows.support.accounts import group_identity
 from preflight.modules.windows.support.scripted import ScriptedModule
 

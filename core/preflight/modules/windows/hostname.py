@@ -5,9 +5,9 @@ from __future__ import annotations
 import msgspec
 
 from preflight.interfaces.module import Args
+from preflight.module_support.base import REBOOT_NOTE, Diff, changed
+from preflight.module_support.params import bind, invalid
 from preflight.modules.hostname import HostnameParams
-from preflight.modules.support.base import REBOOT_NOTE, Diff, changed
-from preflight.modules.support.params import bind, invalid
 from preflight.modules.windows.support.scripted import ScriptedModule
 
 _MAX_NETBIOS_CHARS = 15

@@ -47,19 +47,19 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.elevation import (
     ALWAYS,
 )
-from preflight.modules.support.params import Scalar, as_text, bind, invalid
-from preflight.modules.transfers.content import Content, content_at, put_content
+from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.installers import InstallerModule
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check, script
 from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.model import OtherModule
 from preflight.system import packed
+from preflight.transfers.content import Content, content_at, put_content
 
 _ON_TARGET = re.compile(r"[A-Za-z]:[\\/]|\\|//|%")
 _GUID = re.compile(r"\{[0-9A-Fa-f-]{36}\}")

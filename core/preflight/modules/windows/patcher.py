@@ -9,7 +9,8 @@ from itertools import groupby
 import msgspec
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.transfers.delta.patcher import (
+from preflight.modules.windows.support.scripted import run_check, script
+from preflight.transfers.delta.patcher import (
     DIGEST_CHARS,
     HEAD_BYTES,
     STORE_BYTES,
@@ -17,8 +18,7 @@ from preflight.modules.transfers.delta.patcher import (
     Step,
     Survey,
 )
-from preflight.modules.transfers.folders import batches
-from preflight.modules.windows.support.scripted import run_check, script
+from preflight.transfers.folders import batches
 
 _PIECE_BYTES = 1024 * 1024  # of a chunk list, so that a request stays within PowerShell's limit
 

@@ -21,11 +21,11 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.params import bind, invalid
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 _GUID = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")

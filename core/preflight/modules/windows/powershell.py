@@ -6,8 +6,8 @@ import subprocess
 
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
+from preflight.module_support.params import as_text
 from preflight.modules.powershell import PowershellModule, PowershellParams, env_of, start_script
-from preflight.modules.support.params import as_text
 from preflight.modules.windows.support.programs import path_exists, run_isolated
 
 

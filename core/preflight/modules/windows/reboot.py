@@ -15,8 +15,8 @@ import msgspec
 from preflight.errors import PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, TaskContext
+from preflight.module_support.params import bind
 from preflight.modules.reboot import RebootParams, RebootTimeout, wait_for_boot
-from preflight.modules.support.params import bind
 from preflight.modules.windows.support.scripted import run_check, script
 
 _PROBE_S = 240.0  # a probe logs in and starts PowerShell, which can take minutes after a boot

@@ -61,14 +61,14 @@ from preflight.events.masking.names import HIDDEN_IN_REGISTRY_DIFF
 from preflight.interfaces.effects import Effects, Touch
 from preflight.interfaces.module import Args, CheckResult, TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.support.base import Applied, Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on_each
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Applied, Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on_each
+from preflight.module_support.elevation import (
     Elevation,
 )
-from preflight.modules.support.params import Scalar, bind, invalid
-from preflight.modules.support.trial import Machine, Trial, ensure_trial
+from preflight.module_support.params import Scalar, bind, invalid
+from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.windows.support.denials import DenialNotes
 from preflight.modules.windows.support.registry_data import (
     KINDS,

@@ -24,12 +24,12 @@ from msgspec import Meta
 
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import Applied, Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Applied, Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.elevation import (
     unless_all_scopes_are,
 )
-from preflight.modules.support.params import bind
+from preflight.module_support.params import bind
 from preflight.modules.windows.support.programs import run_script_as_system, temporary_script
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule, script
 from preflight.warnings import Warn

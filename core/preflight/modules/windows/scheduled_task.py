@@ -62,14 +62,14 @@ from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import (
     Elevation,
 )
-from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
+from preflight.module_support.params import bind, invalid
+from preflight.module_support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.windows.support.accounts import SERVICE_SIDS, USERS_SID, builtin_name
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 from preflight.modules.windows.support.task_times import (

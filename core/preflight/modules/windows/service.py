@@ -9,13 +9,13 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.params import bind, invalid, unsupported_on_windows
 from preflight.modules.service import (
     ServiceParams,
     wait_for_earlier_tasks,
     without_earlier_state,
 )
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.params import bind, invalid, unsupported_on_windows
 from preflight.modules.windows.support.accounts import builtin_name
 from preflight.modules.windows.support.scripted import ScriptedModule
 

@@ -23,14 +23,14 @@ from msgspec import Meta
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import (
     in_protected_folder,
 )
-from preflight.modules.support.params import bind, invalid
-from preflight.modules.support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
+from preflight.module_support.params import bind, invalid
+from preflight.module_support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 
 

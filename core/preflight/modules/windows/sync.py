@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.params import bind
+from preflight.module_support.params import bind
 from preflight.modules.sync import SyncModule, SyncParams
-from preflight.modules.transfers.deletion import expect_drive
 from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.support.programs import run_program
+from preflight.transfers.deletion import expect_drive
 
 
 class WindowsSync(SyncModule):

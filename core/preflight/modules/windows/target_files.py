@@ -9,13 +9,13 @@ import msgspec
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import Call, ExecResult
-from preflight.modules.paths.inspection import MAX_SHOWN_BYTES, PathState
-from preflight.modules.support.params import Access
-from preflight.modules.transfers.digests import remember_digest
-from preflight.modules.web.http import Request, Response
+from preflight.module_support.params import Access
+from preflight.module_support.paths.inspection import MAX_SHOWN_BYTES, PathState
+from preflight.module_support.web.http import Request, Response
 from preflight.modules.windows.support.access import grants
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import convert_result, script
+from preflight.transfers.digests import remember_digest
 
 
 class _Inspection(msgspec.Struct, frozen=True, kw_only=True):

@@ -6,8 +6,8 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.params import bind, invalid
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.params import bind, invalid
 from preflight.modules.timezone import TimezoneParams
 from preflight.modules.windows.support.scripted import ScriptedModule
 

@@ -9,8 +9,8 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import Diff, changed
-from preflight.modules.support.params import unsupported_on_windows
+from preflight.module_support.base import Diff, changed
+from preflight.module_support.params import unsupported_on_windows
 from preflight.modules.user import UserParams, bind_user
 from preflight.modules.windows.support.accounts import GROUP_SIDS, USERS_SID, group_identity
 from preflight.modules.windows.support.scripted import ScriptedModule

@@ -9,7 +9,7 @@ from contextlib import suppress
 import msgspec
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.support.params import as_text
+from preflight.module_support.params import as_text
 from preflight.modules.wait import WaitModule, WaitParams, parse_address
 from preflight.modules.windows.support.scripted import run_check
 from preflight.project.settings import parse_duration

@@ -16,13 +16,13 @@ from msgspec import Meta
 from preflight.errors import ModuleError, Reason, TargetError
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
-from preflight.modules.support.base import Applied, Diff, changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import Applied, Diff, changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on
+from preflight.module_support.elevation import (
     ALWAYS,
 )
-from preflight.modules.support.params import bind
+from preflight.module_support.params import bind
 from preflight.modules.windows.support.programs import run_as_system
 from preflight.modules.windows.support.scripted import ON_WINDOWS, ScriptedModule
 

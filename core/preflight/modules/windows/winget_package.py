@@ -44,13 +44,13 @@ from preflight.events import Change
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.modules.support.base import changed
-from preflight.modules.support.builtin import Builtin
-from preflight.modules.support.effects import claims_on_each
-from preflight.modules.support.elevation import (
+from preflight.module_support.base import changed
+from preflight.module_support.builtin import Builtin
+from preflight.module_support.effects import claims_on_each
+from preflight.module_support.elevation import (
     unless_all_scopes_are,
 )
-from preflight.modules.support.params import Scalar, as_text, bind
+from preflight.module_support.params import Scalar, as_text, bind
 from preflight.modules.windows.support.installers import (
     InstallerModule,
     remember_restart,

@@ -10,8 +10,8 @@ import zlib
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.modules.transfers.scratch import shared_scratch
 from preflight.sources.digest_cache import save_digests
+from preflight.transfers.scratch import shared_scratch
 from tests.support.content import link, write_archive, write_raw_zip
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.stub_programs import first_on_path, write_program
@@ -96,7 +96,7 @@ async def test_creates_is_not_trusted_until_the_links_exist(bench, tmp_path, mon
     path = write_archive(tmp_path / "a.tar", {"run": b"x", "alias": link("run")})
     args = {"src": path, "dest": str(tmp_path / "out"), "creates": "run"}
     with monkeypatch.context() as patch:
-        patch.setattr("preflight.modules.transfers.links.REPLACE_LINK", "exit 1")
+        patch.setattr("preflight.transfers.links.REPLACE_LINK", "exit 1")
         with pytest.raises(ModuleError, match="cannot create the links"):
             await bench.apply("archive", **args)
     assert (await bench.check("archive", **args)).needs_change
@@ -246,7 +246,7 @@ async def test_unpacks_only_the_needed_files_on_the_controller(bench, tmp_path):
 
 HOLD_SCRATCH = """
 import asyncio
-from preflight.modules.transfers.scratch import shared_scratch
+from preflight.transfers.scratch import shared_scratch
 
 async def hold():
     async with shared_scratch("key") as scratch:

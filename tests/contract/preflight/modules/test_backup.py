@@ -6,9 +6,9 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.modules.folders.saving import SavedFolder
-from preflight.modules.transfers.goal import Goal
-from preflight.modules.transfers.posix import PosixFolders
-from preflight.modules.transfers.tree import Tree
+from preflight.transfers.goal import Goal
+from preflight.transfers.posix import PosixFolders
+from preflight.transfers.tree import Tree
 from tests.support.backup_histories import check_history, contents, set_clock
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree

@@ -7,7 +7,7 @@ import pytest
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import VerificationError
-from preflight.modules.support.base import Applied, Diff, PosixModule, changed
+from preflight.module_support.base import Applied, Diff, PosixModule, changed
 
 
 class Setting(PosixModule):

@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.modules.transfers import posix, saved_source
-from preflight.modules.transfers.excludes import Excludes
+from preflight.transfers import posix, saved_source
+from preflight.transfers.excludes import Excludes
 from tests.support.bare import REQUIRED_TOOLS, bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 
@@ -34,7 +34,7 @@ async def test_listing_keeps_its_content_errors_and_bound(has_gzip, bench, tmp_p
     with pytest.raises(ModuleError, match="is not a directory"):
         await folders.scan(f"{dest}/é 1", Excludes([]))
     monkeypatch.setattr(posix, "MAX_LISTING_BYTES", 4000)
-    monkeypatch.setattr("preflight.modules.transfers.folders.MAX_LISTING_BYTES", 4000)
+    monkeypatch.setattr("preflight.transfers.folders.MAX_LISTING_BYTES", 4000)
     with pytest.raises(ModuleError, match="too many files"):
         await folders.scan(str(dest), Excludes([]))
 

@@ -12,8 +12,10 @@ import pytest
 from hypothesis import HealthCheck, example, given, settings
 
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.support import base
-from preflight.modules.transfers.delta import (
+from preflight.module_support import base
+from preflight.system.gzip_stream import gzip_bytes
+from preflight.targets.transfer import read_part
+from preflight.transfers.delta import (
     blocks,
     cache,
     chunks,
@@ -22,8 +24,6 @@ from preflight.modules.transfers.delta import (
     posix,
     sender,
 )
-from preflight.system.gzip_stream import gzip_bytes
-from preflight.targets.transfer import read_part
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.delta import (
     CUT_COPY,
@@ -148,7 +148,7 @@ async def test_repetitive_content_is_searched_in_linear_time(deploy, tmp_path, m
 
 @pytest.fixture
 def _staged_from_one_mib(monkeypatch):
-    monkeypatch.setattr("preflight.modules.transfers.content.LARGE_BYTES", 2**20)
+    monkeypatch.setattr("preflight.transfers.content.LARGE_BYTES", 2**20)
 
 
 @pytest.mark.usefixtures("_staged_from_one_mib")

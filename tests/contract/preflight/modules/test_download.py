@@ -10,11 +10,11 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.events.masking.forms import secret_forms
+from preflight.module_support.web.http import Request, Response, fetch
+from preflight.module_support.web.urls import parse_url
 from preflight.modules.download import DownloadParams
-from preflight.modules.transfers.scratch import shared_scratch
-from preflight.modules.transfers.staging import staged_name, staging_name
-from preflight.modules.web.http import Request, Response, fetch
-from preflight.modules.web.urls import parse_url
+from preflight.transfers.scratch import shared_scratch
+from preflight.transfers.staging import staged_name, staging_name
 from tests.support.content import CHECKSUM, FILM, serve, web
 from tests.support.web_scenarios import disagreements
 

@@ -18,7 +18,7 @@ from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules import BUILTINS
-from preflight.modules.transfers.staging import staging_name
+from preflight.transfers.staging import staging_name
 from tests.support.acl import acl_of, set_acl
 from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.modules import Workbench

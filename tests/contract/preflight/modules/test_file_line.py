@@ -7,7 +7,7 @@ import pytest
 
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
-from preflight.modules.support.line_edit import MAX_BYTES
+from preflight.module_support.line_edit import MAX_BYTES
 from tests.support.modules import Workbench
 
 
@@ -130,7 +130,7 @@ async def test_blocks_and_regular_expressions(bench, config, before, args, after
     ],
 )
 async def test_refused_edit_keeps_the_file(bench, config, monkeypatch, args, message):
-    monkeypatch.setattr("preflight.modules.support.line_edit.REGEX_TIMEOUT_S", 0.2)
+    monkeypatch.setattr("preflight.module_support.line_edit.REGEX_TIMEOUT_S", 0.2)
     text = f";BEGIN\n{'a' * 80}!\n"
     config.write_text(text)
     with pytest.raises(ModuleError, match=message):

@@ -18,8 +18,8 @@ from preflight.engine import Engine, ModuleSet, prepare
 from preflight.errors import PreflightError
 from preflight.events import TaskFinished
 from preflight.interfaces.module import CheckResult, Requirements
+from preflight.module_support.params import as_text, bind
 from preflight.modules import BUILTINS
-from preflight.modules.support.params import as_text, bind
 from preflight.request import Request
 from preflight.targets import TRANSPORTS
 from tests.support.module_samples import samples

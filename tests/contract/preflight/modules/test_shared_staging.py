@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.modules.transfers.delta import sender
-from preflight.modules.transfers.posix import PosixFolders
+from preflight.transfers.delta import sender
+from preflight.transfers.posix import PosixFolders
 from tests.support import shared_staging
 from tests.support.folders import read_tree
 from tests.support.shared_staging import ARRIVED, FILM, Team
@@ -75,7 +75,7 @@ async def test_new_clone_resumes_the_same_files(team, content, monkeypatch):
 
 
 async def test_upload_of_an_excluded_film_stays(team, monkeypatch):
-    monkeypatch.setattr("preflight.modules.transfers.postponed._MIN_BYTES", 1)
+    monkeypatch.setattr("preflight.transfers.postponed._MIN_BYTES", 1)
     anna = team.checkout("anna", {"a.mp4": FILM})
     await team.cancel(anna)
     await team.apply(anna, exclude=["*.mp4"])

@@ -8,8 +8,8 @@ import pytest
 from preflight.errors import ModuleError, SourceError, TargetError, TargetUnreachable
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.transfers.posix import PosixFolders
 from preflight.targets.posix.files import temporary_name
+from preflight.transfers.posix import PosixFolders
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.lfs import pointer_to

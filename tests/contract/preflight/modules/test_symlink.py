@@ -3,7 +3,7 @@ import os
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.modules.transfers.links import REPLACE_LINK
+from preflight.transfers.links import REPLACE_LINK
 from tests.support.stub_programs import write_program
 
 

@@ -10,12 +10,12 @@ import pytest
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.transfers import LARGE_BYTES, Transfers
-from preflight.modules.transfers.digests import known_digests, remember_digests
-from preflight.modules.transfers.excludes import Excludes
-from preflight.modules.transfers.names import match_names
-from preflight.modules.transfers.posix import PosixFolders
-from preflight.modules.transfers.staging import staged_name
-from preflight.modules.transfers.tree import Entry, Tree
+from preflight.transfers.digests import known_digests, remember_digests
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.names import match_names
+from preflight.transfers.posix import PosixFolders
+from preflight.transfers.staging import staged_name
+from preflight.transfers.tree import Entry, Tree
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 from tests.support.stub_programs import first_on_path, write_program

@@ -15,8 +15,8 @@ from preflight.events import TargetOpCancelled, TransferProgress
 from preflight.interfaces import transfers
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.target import UNCONFIRMED, KillReport
-from preflight.modules.transfers import listed_files, saved_source, staging
-from preflight.modules.transfers.posix import PosixFolders
+from preflight.transfers import listed_files, saved_source, staging
+from preflight.transfers.posix import PosixFolders
 from tests.support.folders import read_tree, write_tree
 
 MIB = 2**20
@@ -438,7 +438,7 @@ async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obst
     elif obstacle == "setuid":
         program.chmod(0o4640)
     else:
-        monkeypatch.setattr("preflight.modules.transfers.posix._chmod", lambda _: "true")
+        monkeypatch.setattr("preflight.transfers.posix._chmod", lambda _: "true")
     await bench.apply("sync", **task)
     assert program.stat().st_mode & 0o777 == 0o640
     assert (": run; run chmod +x" in str(bench.lines)) == (obstacle != "other task")

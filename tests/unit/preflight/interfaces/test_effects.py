@@ -9,7 +9,7 @@ import pytest
 
 from preflight.interfaces.effects import EffectIndex, Effects, on_path, overlaps, undoes
 from preflight.interfaces.resources import path_resource
-from preflight.modules.paths.inspection import PathState
+from preflight.module_support.paths.inspection import PathState
 from preflight.run.inputs.path_marks import marks_left, marks_watched
 
 

@@ -3,8 +3,8 @@
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.module_support.params import bind
 from preflight.modules import BUILTINS
-from preflight.modules.support.params import bind
 from preflight.project.schema import violations
 from tests.support.command import preflight
 

@@ -4,8 +4,8 @@ import msgspec
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.module_support.params import bind
 from preflight.modules import BUILTINS
-from preflight.modules.support.params import bind
 from preflight.modules.user import bind_user
 from tests.support.site import Site
 

@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
-from preflight.modules.paths.inspection import _KIND
-from preflight.modules.transfers.posix import _SCAN
+from preflight.module_support.paths.inspection import _KIND
 from preflight.plugins.files import _POSIX_CAUSE
+from preflight.transfers.posix import _SCAN
 
 SETUP = """
 chmod 0 . 2>/dev/null

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.modules.support.params import Access
+from preflight.module_support.params import Access
 from preflight.modules.windows.support.accounts import GROUP_SIDS, SERVICE_SIDS, builtin_name
 
 # FileSystemRights without Synchronize, from the highest level to the lowest.

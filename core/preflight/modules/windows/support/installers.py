@@ -11,7 +11,7 @@ from typing import TypeVar
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import Resource
-from preflight.modules.support.base import Applied, Diff, StateModule
+from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.modules.windows.support.scripted import script
 
 P = TypeVar("P")

@@ -9,7 +9,7 @@ from typing import Literal, cast
 
 import msgspec
 
-from preflight.modules.support.params import as_text
+from preflight.module_support.params import as_text
 
 Kind = Literal[
     "String", "ExpandString", "DWord", "QWord", "Binary", "MultiString", "None", "Unknown"

@@ -15,8 +15,8 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import Script
-from preflight.modules.support.base import Applied, Diff, StateModule
-from preflight.modules.support.by_runtime import WINDOWS
+from preflight.module_support.base import Applied, Diff, StateModule
+from preflight.module_support.by_runtime import WINDOWS
 
 ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}))
 BATCHABLE_ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}), batchable=True)

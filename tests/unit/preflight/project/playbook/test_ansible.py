@@ -7,9 +7,9 @@ import pytest
 import yaml
 
 from preflight.bundles.selection import find_bundle
+from preflight.module_support.params import bind
 from preflight.modules import BUILTINS
 from preflight.modules.service import ServiceParams
-from preflight.modules.support.params import bind
 from preflight.modules.windows.scheduled_task import bind_scheduled_task
 from preflight.project.playbook.ansible import KEYWORD_HINTS, MODULE_HINTS
 from preflight.project.templating.ansible_names import HINTS, NAMES

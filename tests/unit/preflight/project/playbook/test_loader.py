@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 
 from preflight.errors import ConfigError
+from preflight.module_support.builtin import Builtin
 from preflight.modules.file import FileParams
-from preflight.modules.support.builtin import Builtin
 from preflight.project.playbook.model import Playbook
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from preflight.events import TargetUnreachableEvent, TaskFinished, encode
 from preflight.modules.sync import SyncModule
-from preflight.modules.transfers.staging import Staging
 from preflight.records.run_folders import list_runs
 from preflight.request import Request, read_reviewed, retry_request, write_reviewed
 from preflight.targets.local.target import LocalTarget
+from preflight.transfers.staging import Staging
 from preflight_tui.command.shared.event_output import text_sink
 from preflight_tui.command.shared.junit import junit_sink
 from preflight_tui.command.shared.review import markdown_sink

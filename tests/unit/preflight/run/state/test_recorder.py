@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.errors import Reason
 from preflight.events import Counts, ItemFinished, TargetFinished, TaskFinished, TaskStarted
-from preflight.modules.support.effects import guard_path_of
+from preflight.module_support.effects import guard_path_of
 from preflight.notes.answers import NotedHandler
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files

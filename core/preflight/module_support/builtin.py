@@ -1,0 +1,92 @@
+"""The declaration that each built-in module exports as ``BUILTIN``.
+
+The rest is declared by docstrings, in Markdown: that of the file is the module's reference text,
+with a one-line summary and an example, and that of each field of ``params`` describes the param.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from pathlib import Path
+from typing import Literal, NamedTuple
+
+import msgspec
+
+from preflight.interfaces.effects import Effects, undeclared
+from preflight.interfaces.module import Args, Module, Requirements
+from preflight.module_support.elevation import Elevation
+from preflight.module_support.trial import Machine, Trial
+from preflight.project.playbook.model import TaskSpec
+from preflight.sources.digests import ListFolder
+from preflight.warnings import NamedWarning
+
+Category = Literal["files", "commands", "software", "accounts", "system", "checks"]
+
+
+class Builtin(NamedTuple):
+    """Everything that the rest of the program knows about a built-in module."""
+
+    params: type[msgspec.Struct]
+    module: Module
+    requires: Requirements = Requirements()
+    validate: Callable[[Args], object] | None = None
+    """Raises ``ModuleError`` for params that match their type but are invalid on every target."""
+    sources: tuple[str, ...] = ()
+    """The params that name a file on the controller, for reviews, the state and bundles."""
+    optional_sources: tuple[str, ...] = ()
+    """The params that may name one."""
+    installers: Callable[[Args], Iterable[str]] = lambda _: ()
+    """The files in those params that the controller must have. Params may be invalid."""
+    check_sources: tuple[str, ...] = ()
+    """The sources that the check runs."""
+    templates: tuple[str, ...] = ()
+    """The sources that are rendered."""
+    list_folder: ListFolder | None = None
+    """Makes the sources folders."""
+    exclude_param: str = ""
+    """Has the patterns for what is not read in those folders."""
+    accepts_file: Callable[[Args], bool] = lambda _: False
+    """Whether a task may name a single file in place of such a folder."""
+    category: Category = "system"
+    """Its group in the manual's list of modules."""
+    elevation: Elevation | None = None
+    """The tasks that need administrator rights on Windows."""
+    lint: Callable[[TaskSpec], Iterable[NamedWarning]] | None = None
+    """Yields warnings about a task, whose params are unrendered and may be invalid."""
+    effects: Callable[[Args], Effects] = undeclared
+    """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""
+    intent: Callable[[Args], str] | None = None
+    """Says what a task does, for a review that cannot show its diff. Params may be unrendered."""
+    public_content: Callable[[Args], Args] | None = None
+    """Picks the unrendered params that such a review may show in place of the diff."""
+    commands: tuple[str, ...] = ()
+    """The params that hold a command which it runs beside its change, for a review to show."""
+    ansible: Mapping[str, str] = {}
+    """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
+    param_hints: Mapping[str, str] = {}
+    """Maps params that it lacks, separated by spaces, or a ``name=value`` that it rejects, to
+    advice. That for the value wins, and ``false`` stands for all its spellings. Quoted YAML in it
+    is tested."""
+    trial: Callable[[Machine], Trial | None] | None = None
+    """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
+    creates_files: bool = False
+    """Whether a local task may create the source file of a later one."""
+    shares_work: Callable[[Args], bool] | None = None
+    """Whether the targets of one process share files on the controller. Params are unrendered."""
+    is_command: bool = False
+    """Whether it runs the user's command, and so has an exit code, ``read_only`` and so on."""
+    always_changes: Callable[[Args], bool] | None = None
+    """Whether a task is pending again right after its apply. Some params may be unrendered."""
+    read_only: bool = False
+    """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
+    only_waits: bool = False
+    """Whether its apply only waits, up to the param ``timeout``, so it can be a health check."""
+    stages: bool = False
+    """Whether its apply may begin with an upload. It then awaits ``ctx.after_upload`` before its
+    change, or else ``ctx.before_change``."""
+    expressions: tuple[str, ...] = ()
+    """The params written like ``when``. The module gets a map from each expression to its value."""
+    libraries: tuple[str, ...] = ()
+    """The dependencies that the engine of a bundle includes only if a task uses this module."""
+    in_bundle: Callable[[Path], Module] | None = None
+    """Returns the module to use in a bundle, given the path of the journal of restarts."""

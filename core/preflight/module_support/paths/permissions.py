@@ -1,0 +1,283 @@
+"""Compare and set the mode, owner and group of a POSIX path."""
+
+from __future__ import annotations
+
+import posixpath
+import shlex
+import stat
+
+import msgspec
+
+from preflight.errors import TargetError
+from preflight.events import Change
+from preflight.interfaces.module import TaskContext
+from preflight.module_support.params import Account, as_text, quote_path
+from preflight.module_support.paths.homes import HAND_OVER, shown_owner
+from preflight.module_support.paths.inspection import NO_NAME, PathState, link_warnings
+from preflight.module_support.script_output import assign, expect
+from preflight.project.parsing.modes import RelativeMode, parse_mode
+from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
+from preflight.warnings import NamedWarning, Warn
+
+_HINT = "set become, or log in as root"
+_CHECK_CHOWN = """\
+if ! [ -O / ]; then  # owning / implies root, and testing that starts no process
+  owner_uid=$(id -u -- "$owner" 2>/dev/null) || owner_uid=$owner
+  uid=$(id -u)
+  [ "$uid" = 0 ] || [ "$uid" = "$owner_uid" ] || echo cannot_chown=yes
+fi"""
+# Walks down to $leaf. Once inside a directory of the owner, each new parent becomes the owner's.
+_CREATE_PARENTS = r"""
+uid=$(id -u -- "$owner" 2>/dev/null) || uid=$owner
+home=$(getent passwd "$owner" 2>/dev/null | cut -d: -f6)
+dir=${leaf%%/*} rest=${leaf#*/} inside=
+while [ "$uid" != 0 ]; do
+  if [ -d "$dir/" ]; then
+    ls -Lldn "$dir/" | { read -r _ _ id _; [ "$id" = "$uid" ]; } && inside=yes
+  elif mkdir -- "$dir"; then
+    [ "$dir" != "$home" ] || inside=yes
+    [ -z "$inside" ] || chown -h -- "$owner${group:+:$group}" "$dir" || exit 1
+  else
+    [ -d "$dir" ] || exit 1  # another task may have just created it
+  fi
+  case $rest in */*) dir=$dir/${rest%%/*} rest=${rest#*/} ;; *) break ;; esac
+done
+"""
+# A new file that is not ours either shows a file system without owners, such as FAT.
+_TAKE_OVER = r"""
+copy=${path%/*}/.preflight-owner-${path##*/}
+trap 'rm -f -- "$copy"' EXIT
+rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
+[ -O "$copy" ] || exit 0
+old=$(stat_of "$path") M=
+cat <"$path" >"$copy" && keep_access "$path" "$copy" && try_chmod "$mode" "$copy" || exit
+{ flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
+"""
+
+
+def reserved_warning(path: str) -> NamedWarning:
+    """Return the warning about something private of root's in an account's home."""
+    problem = f"{path} is in an account's home, but its mode reserves it for root"
+    return Warn.PRIVATE_FILE_IN_HOME.saying(
+        f"{problem}: set owner to that account, or to root if that is intended"
+    )
+
+
+def executable_mode(mode: int) -> int:
+    """Return the mode that lets those who can read a file run it."""
+    return mode | stat.S_IXUSR | (mode & 0o044) >> 2
+
+
+def _may_hand_over(state: PathState) -> bool:
+    """A ``..`` below the last existing folder may lead out of the home."""
+    return bool(state.heir) and ".." not in state.real_path.partition("//")[2].split("/")
+
+
+class Permissions(msgspec.Struct, frozen=True, kw_only=True):
+    """Desired permissions; ``None`` leaves one unchanged. Owner and group are names or IDs.
+
+    With a ``relative_mode``, ``mode`` is ``None`` until :meth:`resolved` has computed it.
+    """
+
+    mode: int | None = None
+    relative_mode: RelativeMode | None = None
+    owner: str | None = None
+    group: str | None = None
+
+    @classmethod
+    def of(
+        cls,
+        mode: str | int | None,
+        owner: Account | None,
+        group: Account | None,
+        *,
+        is_folder: bool = False,
+    ) -> Permissions:
+        """Convert a task's params."""
+        parsed = parse_mode(mode, is_folder=is_folder)
+        return cls(
+            mode=parsed if isinstance(parsed, int) else None,
+            relative_mode=parsed if isinstance(parsed, RelativeMode) else None,
+            owner=None if owner is None else as_text(owner),
+            group=None if group is None else as_text(group),
+        )
+
+    def __bool__(self) -> bool:
+        return (self.mode, self.relative_mode, self.owner, self.group) != (None, None, None, None)
+
+    def resolved(self, state: PathState, new_mode: int, *, replaced: bool = False) -> Permissions:
+        """Apply a relative mode to the mode that the path would have without it.
+
+        That is ``new_mode`` for a missing path. A file that changes hands loses setuid and setgid.
+        """
+        if self.relative_mode is None:
+            return self
+        start = new_mode if state.kind == "missing" else state.mode
+        keeps_owner = self._has_owner(state) and not (replaced and state.is_foreign)
+        if state.kind == "file" and not (keeps_owner and self._has_group(state)):
+            start &= ~(stat.S_ISUID | stat.S_ISGID)
+        return msgspec.structs.replace(self, mode=self.relative_mode.applied_to(start))
+
+    def _has_owner(self, state: PathState) -> bool:
+        return self.owner in (None, state.owner, state.uid)
+
+    def _has_group(self, state: PathState) -> bool:
+        return self.group in (None, state.group, state.gid)
+
+    def diff(self, path: str, state: PathState, *, replaced: bool = False) -> list[Change]:
+        """Return the differences; raise :class:`TargetError` if this account cannot fix them.
+
+        A ``replaced`` file will belong to this account, unless that is root.
+        """
+        changes: list[Change] = []
+
+        def add(field: str, before: str, after: str) -> None:
+            old = None if state.kind == "missing" else before
+            changes.append(Change(path=f"{path} ({field})", before=old, after=after))
+
+        if self.mode is not None and self.mode != state.mode:
+            if state.cannot_chmod and not replaced:
+                problem = f"cannot change the mode of {path}, which belongs to {state.owner}"
+                raise TargetError(f"{problem}: {_HINT}")
+            add("mode", f"{state.mode:04o}", f"{self.mode:04o}")
+        has_owner = self._has_owner(state)
+        if state.cannot_chown and (replaced or not has_owner):
+            raise TargetError(f"only root can change the owner of {path} to {self.owner}: {_HINT}")
+        if self.owner is not None and not has_owner:
+            add("owner", state.owner, self.owner)
+        if self.group is not None and not self._has_group(state):
+            add("group", state.group, self.group)
+        return changes
+
+    def guard_script(self, ctx: TaskContext) -> str:
+        """Return a script that checks that the owner and group exist, and that chown is allowed."""
+        if ctx.unapplied:  # an earlier task of this dry run may create them
+            return ""
+        lookups = (("user", self.owner, "id", "-u --"), ("group", self.group, "getent", "group"))
+        lines: list[str] = []
+        for kind, name, tool, args in lookups:
+            if name is None or name.isdigit():
+                continue
+            lines += [
+                f"name={shlex.quote(name)}",
+                f'if command -v {tool} >/dev/null && ! {tool} {args} "$name" >/dev/null 2>&1; then',
+                f'  printf "{kind} %s not found" "$name" >&2; exit {NO_NAME}',
+                "fi",
+            ]
+        if self.owner is not None:
+            lines.append(f"owner={shlex.quote(self.owner)}\n{_CHECK_CHOWN}")
+        return "\n".join(lines)
+
+    def parents_script(self, path: str) -> str:
+        """Return a script that creates missing parents for the owner, or "" without an owner."""
+        if self.owner is None:
+            return ""
+        variables = assign(owner=self.owner, group=self.group)
+        return f"leaf={quote_path(path)} {variables}{_CREATE_PARENTS}"
+
+    async def create_parents(self, path: str, ctx: TaskContext) -> None:
+        """Run :meth:`parents_script`."""
+        if script := self.parents_script(path):
+            expect(await ctx.exec(script, short=True), f"cannot create the parents of {path}")
+
+    @property
+    def allows_heir(self) -> bool:
+        """Whether a new file may go to its heir. A private one may be root's secret."""
+        mode = stat.S_IROTH if self.mode is None else self.mode
+        is_plain = mode & (stat.S_IROTH | stat.S_ISUID) == stat.S_IROTH
+        return is_plain and self.owner is None and self.group is None
+
+    def implied_owner(
+        self, path: str, state: PathState, *, is_folder: bool = False
+    ) -> list[Change]:
+        """Return the owner that :meth:`hand_over_script` gives a new path, for the diff."""
+        if not (_may_hand_over(state) and self._goes_to_heir(is_folder=is_folder)):
+            return []
+        return shown_owner(f"{path} (owner)", state.heir, state.heir_name)
+
+    def _goes_to_heir(self, *, is_folder: bool) -> bool:
+        return self.allows_heir or (is_folder and not (self.owner or self.group))
+
+    def hand_over_script(self, state: PathState, name: str = "", *, is_folder: bool = False) -> str:
+        """Return the script that gives a new path and its new parents to their heir, if any.
+
+        ``name`` replaces the last part of the inspected path. A folder goes whatever its mode.
+        """
+        if not _may_hand_over(state):
+            return ""
+        folder = state.real_path.partition("//")[0]
+        path, leaf = posixpath.split(posixpath.normpath(state.real_path))
+        if self._goes_to_heir(is_folder=is_folder):
+            path += f"/{name or leaf}"
+        # With an owner, parents_script may have given the parents another group.
+        heir = state.heir.partition(":")[0] if self.owner else state.heir
+        return f"{HAND_OVER}\nhand_over {shlex.join([heir, folder, path])}\n"
+
+    def heir_warnings(self, path: str, heir: str) -> list[NamedWarning]:
+        """Warn if only its mode keeps something new from the owner of the home."""
+        if not heir or self.allows_heir or self.owner or self.group:
+            return []
+        return [reserved_warning(path)]
+
+    def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
+        """Return the warnings for a file that is about to be written."""
+        return [
+            *self._owner_warnings(path, state, ctx),
+            *self.heir_warnings(path, state.heir),
+            *link_warnings(path, state.real_path),
+        ]
+
+    def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
+        """Return the warning of a dry run that :meth:`take_over` would give in an apply."""
+        if not (ctx.dry_run and state.is_foreign and self.owner is None):
+            return []
+        problem = f"{path} belongs to {state.owner}, and only root could keep that owner"
+        return [Warn.OWNER_NOT_KEPT.saying(f"{problem} when it is replaced: set become")]
+
+    async def take_over(self, state: PathState, ctx: TaskContext) -> None:
+        """Become the owner of another account's file, which a write would otherwise refuse."""
+        if not state.cannot_chmod:
+            return
+        path = state.real_path
+        variables = f"path={quote_path(path)}"
+        result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}{variables}{_TAKE_OVER}")
+        expect(result, f"cannot replace {path}, which belongs to {state.owner}")
+        if result.text.strip() and self.owner is None:
+            ctx.warn(owner_warning(path, state.owner))
+
+    async def prepare_write(self, state: PathState, ctx: TaskContext) -> int | None:
+        """Return the mode to write a file with, so that it is safe until :meth:`apply_script`.
+
+        Writing with a mode drops a file's ACL, which a relative mode must keep, as chmod does. So
+        such a file is written without one, after it has lost the rights that the mode takes away.
+        """
+        await self.take_over(state, ctx)
+        mode = self._mode_before_chown(state)
+        if mode is None or self.relative_mode is None or state.kind != "file":
+            return mode
+        if state.mode & ~mode:
+            script = Permissions(mode=state.mode & mode).apply_script(state.real_path)
+            error = f"cannot set the permissions of {state.real_path}"
+            expect(await ctx.exec(script, short=True), error)
+        return None
+
+    def _mode_before_chown(self, state: PathState) -> int | None:
+        if self.mode is None:
+            return None
+        if not self._has_group(state):
+            return mode_for_other_group(self.mode)
+        if not self._has_owner(state):
+            return self.mode & 0o777  # setuid is meant for the new owner
+        return self.mode
+
+    def apply_script(self, path: str) -> str:
+        """Return a script that sets the permissions, the mode last as chown clears setuid bits."""
+        commands: list[str] = []
+        if self.owner is not None:
+            commands.append(f"chown -- {shlex.quote(self.owner)}")
+        if self.group is not None:
+            commands.append(f"chgrp -- {shlex.quote(self.group)}")
+        if self.mode is not None:
+            # With fewer than five digits, GNU chmod keeps the setgid bit of a directory.
+            commands.append(f"chmod {self.mode:05o}")
+        return "".join(f"{command} {quote_path(path)} || exit 1\n" for command in commands)

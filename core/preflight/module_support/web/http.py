@@ -1,0 +1,216 @@
+"""Fetch a URL into a file, under the same rules on every target and on the controller.
+
+A client sends single requests. Redirects, cookies and credentials are handled here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Awaitable, Callable, Mapping
+from http import HTTPStatus
+from typing import NamedTuple
+
+import msgspec
+
+from preflight.errors import ModuleError, Reason
+from preflight.interfaces.module import TaskContext
+from preflight.module_support.params import quote_path
+from preflight.module_support.script_output import NEED, NO_TOOL, error_summary
+from preflight.module_support.web.urls import parse_url
+
+WHOLE_FILE = (HTTPStatus.OK, HTTPStatus.NON_AUTHORITATIVE_INFORMATION)
+ENDED_EARLY = "the transfer ended early"
+
+_MAX_REDIRECTS = 50
+_REDIRECTS = (300, 301, 302, 303, 307, 308)
+_TEMPORARY_ERRORS = (408, 429, 502, 503, 504)
+_DEFAULT_HEADERS = {"User-Agent": "preflight", "Accept": "*/*", "Accept-Encoding": "identity"}
+_CURL_CANNOT_RESUME = 33
+_CURL_TOO_LARGE = 63
+
+# The curl of a run that lost its connection would go on writing, even after the file is verified.
+_STOP_EARLIER_CURL = r"""
+stop() { case $2 in *" --output ${path%/*}/"*) kill -9 "$1" ;; esac; }
+if [ -r /proc/self/comm ]; then
+  for process in /proc/[0-9]*; do
+    read -r name <"$process/comm" && [ "$name" = curl ] &&
+      stop "${process##*/}" "$(tr '\000' ' ' <"$process/cmdline")"
+  done
+else
+  ps -axww -o pid= -o command= | while read -r pid command; do
+    case $command in curl\ *) stop "$pid" "$command" ;; esac
+  done
+fi 2>/dev/null
+"""
+
+# curl's own decoder accepts a stream that is cut short, and rejects one with several members.
+_GUNZIP = r"""
+need gzip
+[ -s "$path" ] || exit 0
+gzip -dc <"$path" >"$path.plain" && mv -f "$path.plain" "$path" || { rm -f "$path.plain"; exit 1; }
+"""
+
+
+class Request(NamedTuple):
+    """A GET request whose body is written to ``path``, which has its first ``offset`` bytes.
+
+    The file may grow to ``max_bytes``. With ``decode``, a gzip content encoding is removed.
+    """
+
+    url: str
+    headers: Mapping[str, str]
+    timeout_s: int
+    path: str
+    offset: int = 0
+    max_bytes: int | None = None
+    decode: bool = False
+
+
+class Response(msgspec.Struct, frozen=True, kw_only=True):
+    """The outcome of one request. ``status`` is 0 if the server did not answer.
+
+    ``headers`` are lines. ``has_file`` means that the body was the file, or the requested rest.
+    """
+
+    status: int = 0
+    headers: list[str] = []
+    has_file: bool = False
+    too_large: bool = False
+    error: str = ""
+
+    def values(self, name: str) -> list[str]:
+        """Return the values of the headers with this lower-case name."""
+        fields = (line.partition(":") for line in self.headers)
+        return [value.strip() for key, _, value in fields if key.lower() == name]
+
+    def header(self, name: str) -> str:
+        """Return the first such value, or an empty string."""
+        return next(iter(self.values(name)), "")
+
+
+Send = Callable[[Request], Awaitable[Response]]
+
+
+async def fetch(request: Request, send: Send, *, has_checksum: bool) -> Response:
+    """Follow redirects, and return the last response, whose ``error`` is set unless it succeeded.
+
+    Headers and credentials are sent only to the origin that they were given for.
+    """
+    url, cookies = parse_url(request.url), _Cookies()
+    first_origin, own_headers = url.origin, request.headers
+    for _ in range(_MAX_REDIRECTS + 1):
+        given = {**_DEFAULT_HEADERS}
+        given |= {"Authorization": url.authorization} if url.authorization else {}
+        given |= own_headers if url.origin == first_origin else {}
+        headers = {name.title(): value for name, value in given.items()}
+        request = request._replace(url=str(url), headers=cookies.add_to(headers, str(url)))
+        response = await send(request)
+        if request.offset and _rejects_range(response):
+            request = request._replace(offset=0)
+            response = await send(request)
+        if response.status not in _REDIRECTS or not response.header("location"):
+            return msgspec.structs.replace(response, error=_final_error(request, response))
+        cookies.store(response, request.url)
+        try:
+            url = parse_url(response.header("location"), url)
+        except ValueError:
+            return Response(error="it redirects to an address that is not a plain HTTP URL")
+        if request.url.startswith("https:") and url.origin.startswith("http:") and not has_checksum:
+            return Response(error="it redirects from HTTPS to HTTP: set checksum to accept that")
+    return Response(error=f"it redirects more than {_MAX_REDIRECTS} times")
+
+
+def _rejects_range(response: Response) -> bool:
+    """Return whether only a request for the whole file can help, which costs the partial data."""
+    undecided = (0, HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE, *_REDIRECTS, *_TEMPORARY_ERRORS)
+    return not response.has_file and response.status not in undecided
+
+
+def _final_error(request: Request, response: Response) -> str:
+    if response.has_file:
+        part = re.fullmatch(r"bytes \d+-(\d{1,19})/(\d{1,19})", response.header("content-range"))
+        is_short = request.offset and part and int(part[1]) + 1 < int(part[2])
+        return response.error or (ENDED_EARLY if is_short else "")
+    if request.offset and response.status == HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE:
+        return ""  # probably complete already; the checksum decides
+    if not response.status:
+        return response.error or "the server did not respond"
+    return f"the server returned HTTP {response.status}: check url and headers"
+
+
+class _Cookies:
+    """The cookies that the redirects of one download have set."""
+
+    def __init__(self) -> None:
+        from http.cookiejar import CookieJar  # slow to import, like urllib.request
+
+        self._jar = CookieJar()
+
+    def store(self, response: Response, url: str) -> None:
+        from email.message import Message
+        from io import BytesIO
+        from urllib.request import Request
+        from urllib.response import addinfourl
+
+        headers = Message()
+        for value in response.values("set-cookie"):
+            if not re.search(r"[\x00-\x08\n-\x1f\x7f]", value):
+                headers["Set-Cookie"] = value.encode(errors="surrogateescape").decode("latin-1")
+        reply = addinfourl(BytesIO(), headers, url)
+        self._jar.extract_cookies(reply, Request(url))  # pyright: ignore[reportArgumentType]  # it needs only info()
+
+    def add_to(self, headers: dict[str, str], url: str) -> dict[str, str]:
+        from urllib.request import Request
+
+        request = Request(url)
+        self._jar.add_cookie_header(request)
+        stored = request.get_header("Cookie", "").encode("latin-1").decode(errors="surrogateescape")
+        cookies = "; ".join(filter(None, (stored, headers.get("Cookie"))))
+        return {**headers, "Cookie": cookies} if cookies else headers
+
+
+async def send_with_curl(request: Request, ctx: TaskContext) -> Response:
+    """Send one request from a POSIX target. The URL and headers stay off the command line."""
+    options = [("url", request.url)]
+    for name, value in request.headers.items():
+        options.append(("header", f"{name}: {value}" if value else f"{name};"))
+    if request.max_bytes is not None:
+        options.append(("max-filesize", str(max(1, request.max_bytes - request.offset))))
+    config = "".join(
+        '{} = "{}"\n'.format(name, re.sub(r'["\\]', r"\\\g<0>", value)) for name, value in options
+    )
+    seconds = request.timeout_s
+    # With a limit of zero redirects, curl does not save the body of a redirect.
+    command = f"""{NEED}need curl
+path={quote_path(request.path)}{_STOP_EARLIER_CURL}
+: >>"$path"
+curl -q --config - --silent --show-error --fail --globoff --location --max-redirs 0 \\
+  --connect-timeout {seconds} --speed-time {seconds} --speed-limit 1 \\
+  --continue-at {"-" if request.offset else 0} \\
+  --output "$path" --dump-header - --write-out '\\n%{{http_code}}'"""
+    result = await ctx.exec(command, stdin=config.encode(errors="surrogateescape"))
+    if result.exit_code == NO_TOOL:
+        message = "curl not found on the target: install it, or set via: controller"
+        raise ModuleError(message, Reason.MISSING_PREREQUISITE)
+    heads, _, code = result.stdout.decode(errors="surrogateescape").rpartition("\n")
+    status = int(code) if code.isdigit() else 0
+    is_rest = bool(request.offset) and status == HTTPStatus.PARTIAL_CONTENT
+    response = Response(
+        status=status,
+        headers=heads.rpartition("\nHTTP/")[2].split("\n"),  # proxies and hints come first
+        has_file=(status in WHOLE_FILE or is_rest) and result.exit_code != _CURL_CANNOT_RESUME,
+        too_large=result.exit_code == _CURL_TOO_LARGE,
+        error=error_summary(result, prefer=("curl:",)) if result.exit_code else "",
+    )
+    is_encoded = "gzip" in response.header("content-encoding").lower()
+    if request.decode and is_encoded and response.has_file and not response.error:
+        return msgspec.structs.replace(response, error=await _gunzip(request.path, ctx))
+    return response
+
+
+async def _gunzip(path: str, ctx: TaskContext) -> str:
+    """Unpack a file in place, and return an error message or ""."""
+    result = await ctx.exec(f"{NEED}path={quote_path(path)}{_GUNZIP}")
+    if result.exit_code == NO_TOOL:
+        return "gzip not found on the target: install it, or set via: controller"
+    return f"cannot unpack it: {error_summary(result)}" if result.exit_code else ""

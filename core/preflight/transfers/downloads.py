@@ -1,0 +1,166 @@
+"""Download a whole file on the target or the controller: resume, decode and verify it."""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+from abc import ABC, abstractmethod
+from pathlib import Path
+from typing import NamedTuple
+
+from preflight.errors import ModuleError
+from preflight.interfaces.module import TaskContext
+from preflight.module_support.web.http import Request, Response, fetch
+from preflight.text import format_bytes
+from preflight.transfers.content import content_at
+from preflight.transfers.staging import folders_of
+from preflight.transfers.target_files import FILES
+from preflight.transfers.tree import Tree
+
+_GZIP = ("gzip", "x-gzip")
+_COMPRESSIONS = (*_GZIP, "br", "compress", "deflate", "zstd")
+_FULL_BYTES = 1024 * 1024  # a disk with less free space counts as full
+
+
+class Spool(ABC):
+    """The unfinished file at ``path``, on the ``machine`` that fetches it."""
+
+    machine: str
+    path: str
+    size = 0
+    free_bytes: int | None = None
+
+    @abstractmethod
+    async def send(self, request: Request) -> Response:
+        """Send one request."""
+
+    @abstractmethod
+    async def measure(self) -> None:
+        """Update ``size`` and ``free_bytes``."""
+
+    @abstractmethod
+    async def digest(self) -> str:
+        """Return the SHA-256 of the file."""
+
+    @abstractmethod
+    async def discard(self) -> None:
+        """Remove the file, and measure again."""
+
+
+class TargetSpool(Spool):
+    """The file ``name`` in a staging folder."""
+
+    machine = "target"
+
+    def __init__(self, staging: Tree, name: str, ctx: TaskContext) -> None:
+        self.path = f"{staging.root}/{name}"
+        self._root, self._name, self._ctx = staging.root, name, ctx
+        self._folders = folders_of(ctx)
+        self._read(staging)
+
+    async def send(self, request: Request) -> Response:
+        return await FILES.of(self._ctx).send(request, self._ctx)
+
+    async def measure(self) -> None:
+        self._read(await self._folders.scan(self._root))
+
+    async def digest(self) -> str:
+        return (await self._folders.digests(self._root, [self._name], flush=True))[0]
+
+    async def discard(self) -> None:
+        if self.size:
+            await self._folders.discard(self._root, [self._name])
+            await self.measure()
+
+    def _read(self, staging: Tree) -> None:
+        entry = staging.entries.get(self._name)
+        self.size, self.free_bytes = entry.size if entry else 0, staging.free_bytes
+
+
+class ControllerSpool(Spool):
+    """A new file in a scratch folder."""
+
+    machine = "controller"
+
+    def __init__(self, file: Path) -> None:
+        self.path, self._file = str(file), file
+        self.free_bytes = shutil.disk_usage(file.parent).free
+
+    async def send(self, request: Request) -> Response:
+        from preflight.module_support.web.http_client import send_from_controller
+
+        return await send_from_controller(request)
+
+    async def measure(self) -> None:
+        self.size = self._file.stat().st_size if self._file.exists() else 0
+        self.free_bytes = shutil.disk_usage(self._file.parent).free
+
+    async def digest(self) -> str:
+        return (await content_at(self._file)).sha256
+
+    async def discard(self) -> None:
+        await asyncio.to_thread(self._file.unlink, missing_ok=True)
+        await self.measure()
+
+
+class Download(NamedTuple):
+    """A file to fetch. With ``keeps_encoding``, the compressed form is the one that is wanted."""
+
+    url: str
+    headers: tuple[tuple[str, str], ...]
+    sha256: str
+    keeps_encoding: bool
+
+    async def run(self, spool: Spool, timeout_s: int, ctx: TaskContext) -> tuple[str, Response]:
+        """Fill the spool, and return its SHA-256, which may be wrong, and the last response.
+
+        After an error, the spool holds only data that a later run can resume.
+        """
+        request = Request(self.url, dict(self.headers), timeout_s, spool.path)
+        restarted = False
+        while True:
+            room = None if spool.free_bytes is None else spool.free_bytes + spool.size
+            request = request._replace(offset=spool.size, max_bytes=room)
+            response = await fetch(request, spool.send, has_checksum=bool(self.sha256))
+            await spool.measure()
+            if response.error:
+                await self._raise_unless_resumable(request, response, spool)
+                ctx.note(f"resuming the download: {response.error}")
+                continue
+            actual = await spool.digest()
+            if actual != self.sha256 and not request.decode and self._needs_decoding(response):
+                request = request._replace(decode=True)
+            elif actual != self.sha256 and request.offset and not restarted:
+                restarted = True  # the earlier part may have been damaged
+            else:
+                return actual, response
+            await spool.discard()
+
+    async def _raise_unless_resumable(
+        self, request: Request, response: Response, spool: Spool
+    ) -> None:
+        is_full = spool.free_bytes is not None and spool.free_bytes < _FULL_BYTES
+        if response.has_file and (response.too_large or is_full):
+            await spool.discard()
+            free = (
+                f"the file needs more than the {format_bytes(spool.free_bytes or 0)} that are free"
+            )
+            raise ModuleError(f"no space left on the {spool.machine}: {free}")
+        # Only a checksum makes it safe to resume. curl also saves the body of some odd statuses.
+        is_intact = response.has_file or not response.status or spool.size == request.offset
+        if not (self.sha256 and is_intact) or request.decode:
+            await spool.discard()
+        if not response.has_file or spool.size <= request.offset:
+            raise ModuleError(response.error)
+
+    def _needs_decoding(self, response: Response) -> bool:
+        if self.keeps_encoding and not self.sha256:
+            return False
+        encodings = ",".join(response.values("content-encoding")).lower().replace(",", " ").split()
+        if len(encodings) == 1 and encodings[0] in _GZIP:
+            return True
+        # Other values are mistakes of the server, such as UTF-8.
+        if not self.sha256 and (used := [name for name in encodings if name in _COMPRESSIONS]):
+            problem = f"the server compresses it with {' and '.join(used)}"
+            raise ModuleError(f"{problem}: to keep it so, add the header Accept-Encoding")
+        return False

@@ -1,0 +1,181 @@
+"""What the playbook's other tasks put into the folder of a ``sync`` or ``archive``.
+
+Commands do not count: sparing the path in ``creates`` would stop them from running again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import takewhile
+from typing import cast
+
+from msgspec.structs import replace
+
+from preflight.errors import PreflightError
+from preflight.interfaces.effects import CONTENT, Effects, Touch, containers
+from preflight.interfaces.module import TaskContext
+from preflight.interfaces.resources import Resource, path_resource
+from preflight.module_support.paths.permissions import Permissions
+from preflight.system.listing import first_few
+from preflight.transfers.excludes import SQLITE_JOURNALS
+from preflight.transfers.goal import Goal, Items
+from preflight.transfers.tree import Tree
+from preflight.warnings import NamedWarning, Warn
+
+
+def managed_by_others(goal: Goal, items: Items, dest: Tree, ctx: TaskContext) -> set[str]:
+    """Return the entries that the source lacks, but that belong to another task."""
+    extra = dest.entries.keys() - items.keys()
+    if not extra or not (changes := _changes_in(goal, ctx)):
+        return set()
+    own = {_resource(goal, name) for name in ("", *items)}
+    written = {
+        path_resource(change.path + suffix)
+        for change in changes
+        for suffix in ("", *SQLITE_JOURNALS)
+        if change.resource not in own
+    }
+    # In a folder that both tasks copy to, the other's files cannot be told from outdated ones.
+    filled = {change.resource for change in changes if change.verb == "edits"} - own
+    filled |= {change.resource for change in changes if change.verb == "replaces"}
+    return {
+        name
+        for name in extra
+        if (path := _resource(goal, name)) in written or filled.intersection(containers(path))
+    }
+
+
+def named_by_others(goal: Goal, names: Sequence[str], ctx: TaskContext) -> set[str]:
+    """Return the files that another task changes, and whose mode it may therefore set."""
+    named = {change.resource for change in _changes_in(goal, ctx)}
+    return {name for name in names if _resource(goal, name) in named}
+
+
+def is_named_by_others(path: str, ctx: TaskContext) -> bool:
+    """Like :func:`named_by_others`, for a task that names the file itself."""
+    others = (effects for effects in ctx.planned_effects() if not _is_own(effects, ctx))
+    return path_resource(path) in {change.resource for each in others for change in each.changes}
+
+
+def set_by_others(
+    goal: Goal, items: Items, dest: Tree, permissions: Permissions, ctx: TaskContext
+) -> dict[str, Permissions]:
+    """Return the differing files whose content is left to another task.
+
+    That is a later task which is certain to set all of it. A build's files are only defaults, so
+    they also yield to an earlier task. Each file comes with those of this task's ``permissions``
+    that the other one does not override.
+    """
+    names = {
+        _resource(goal, name): name
+        for name, (entry, _, _) in items.items()
+        if (old := dest.entries.get(name))
+        and old.kind == entry.kind == "file"
+        and old.sha256 != entry.sha256
+    }
+    found: dict[str, Permissions] = {}
+    if not names or ctx.transfers.has_old_review:
+        return found
+
+    def leave_to(effects: Effects) -> None:
+        aspects = {claim.aspect for claim in effects.claims or ()}
+        unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
+        for change in effects.changes:
+            if change.verb == "writes" and change.resource in names:
+                found[names[change.resource]] = replace(permissions, **unset)
+
+    planned = ctx.planned_effects()
+    earlier = list(takewhile(lambda each: not _is_own(each, ctx), planned))
+    if goal.build:
+        for effects in filter(_may_change_content, earlier):
+            leave_to(effects)
+    for effects in planned[len(earlier) :]:
+        for read in effects.reads:  # it needs the source's version
+            names.pop(read.resource, None)
+        if _is_certain(effects):
+            leave_to(effects)
+    return found
+
+
+def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list[NamedWarning]:
+    """Warn about the replaced files whose content another task changes too."""
+    if not replaced:
+        return []
+    written = {
+        change.resource
+        for effects in ctx.planned_effects()
+        if _may_change_content(effects)
+        for change in effects.changes
+    }
+    names = [repr(f"/{name}") for name in sorted(replaced) if _resource(goal, name) in written]
+    if not names:
+        return []
+    problem = f"this task overwrites what another task writes in {goal.path}"
+    fix = f"add {first_few(names)} to exclude, or to keep if it is a default"
+    return [Warn.CONFLICTING_TASKS.saying(f"{problem}: {fix}")]
+
+
+def _is_own(effects: Effects, ctx: TaskContext) -> bool:
+    return effects.task is not None and effects.task.spec.key == ctx.task
+
+
+def _sets_content(effects: Effects) -> bool:
+    return any(
+        value not in (None, "")  # a template's ways to leave a param out
+        for claim in effects.claims or ()
+        if claim.aspect == CONTENT and claim.subject[0] == "path" and not effects.shares_file
+        for _, value in cast("list[tuple[str, object]]", claim.value)
+    )
+
+
+def _may_change_content(effects: Effects) -> bool:
+    return (effects.shares_file or _sets_content(effects)) and _is_enabled(effects, if_unknown=True)
+
+
+def _is_certain(effects: Effects) -> bool:
+    """Return whether each whole apply sets the content. A download may accept any existing file."""
+    task = effects.task.spec if effects.task else None
+    if task is None or task.module != "file" or task.on_change or task.tolerates_failure:
+        return False
+    return _sets_content(effects) and _is_enabled(effects, if_unknown=False)
+
+
+def _is_enabled(effects: Effects, *, if_unknown: bool) -> bool:
+    try:
+        return effects.task is None or effects.task.is_enabled(effects.task.spec)
+    except PreflightError:
+        return if_unknown
+
+
+def shared_folder_warnings(
+    goal: Goal, removals: Sequence[str], ctx: TaskContext
+) -> list[NamedWarning]:
+    """Warn about the first removal in a folder that another task also copies to."""
+    if not removals:
+        return []
+    shared = {change.resource for change in _changes_in(goal, ctx) if change.verb == "edits"}
+    for name in sorted(removals):
+        if shared.intersection(containers(_resource(goal, name))):
+            problem = f"delete removes {name!r} from {goal.path}, where another task copies files"
+            return [
+                Warn.CONFLICTING_TASKS.saying(
+                    f"{problem}: if it is one of them, add {'/' + name!r} to exclude"
+                )
+            ]
+    return []
+
+
+def _changes_in(goal: Goal, ctx: TaskContext) -> list[Touch]:
+    root = path_resource(goal.path)
+    return [
+        change
+        for effects in ctx.planned_effects()
+        if effects.reach == "declared"
+        for change in effects.changes
+        if change.path and change.verb != "deletes"
+        if root in containers(change.resource) or (change.resource, change.verb) == (root, "edits")
+    ]
+
+
+def _resource(goal: Goal, name: str) -> Resource:
+    return path_resource(f"{goal.path}/{name}")

@@ -1,0 +1,473 @@
+"""Compare a source folder with its destination."""
+
+from __future__ import annotations
+
+import hashlib
+import ntpath
+import posixpath
+import stat
+from collections.abc import Collection, Mapping
+
+from msgspec.structs import replace
+
+from preflight.errors import ModuleError, Reason
+from preflight.events import Change
+from preflight.interfaces.transfers import Part
+from preflight.module_support.base import changed
+from preflight.module_support.paths.homes import shown_owner
+from preflight.module_support.paths.permissions import Permissions, executable_mode
+from preflight.redaction import is_private_mode
+from preflight.scripting.posix import owner_warning
+from preflight.text import format_bytes
+from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
+from preflight.transfers.excludes import SQLITE_JOURNALS, Excludes
+from preflight.transfers.folders import Access, Commit
+from preflight.transfers.staged_names import StagedNames, is_trace
+from preflight.transfers.staging import disk_bytes, staged_name
+from preflight.transfers.tree import (
+    LEFTOVER_NAMES,
+    STAGING_NAME,
+    Entry,
+    Tree,
+    parent_of,
+    without_excluded,
+)
+from preflight.warnings import NamedWarning
+
+_MAX_CHANGES = 200
+
+
+class SyncPlan:
+    """The ``files`` to stage and the ``steps`` that then make ``dest`` match the source.
+
+    ``links`` are created after the steps. ``path`` is the destination as the task names it.
+    ``permissions`` has numeric IDs. ``checkout`` is the ID of the source's, if it has one.
+    """
+
+    def __init__(self, path: str, dest: Tree, permissions: Permissions, checkout: str) -> None:
+        self.files: dict[Part, str] = {}
+        self.staged_names = StagedNames(checkout, dest)
+        self.steps = Commit()
+        self.links: dict[str, str] = {}
+        self.saved_to = ""  # the folder in which the steps' saves end up
+        self.stamps: dict[str, str] = {}  # see CheckResult
+        self.matching_files: list[str] = []  # those that already have the source's content
+        self._path = path
+        self._dest = dest
+        self._permissions = permissions
+        self._changes: list[Change] = []
+        self._digests: dict[str, str] = {}  # the names of the changes that show one, by path
+        self._private: set[str] = set()
+        self._desired: set[str] = set()
+        self._contents: set[str] = set()  # the digests of the files
+        self._conflicts: set[str] = set()
+        self._leftovers: set[str] = set()
+        self._spared: set[str] = set()
+        self._link_changes: list[Change] = []
+        self._owned: Collection[str] | None = None
+        self._setuid_helpers: set[str] = set()
+        self._is_recorded = True
+        if not dest.exists and (owner := _owner(permissions.owner, permissions.group)):
+            self.steps.access[""] = Access(owner=owner)
+
+    def treat_as_build(
+        self, owned: Collection[str], unedited: Collection[str], *, is_recorded: bool
+    ) -> None:
+        """Delete only the ``owned`` entries, and give the folder itself to the owner. Call first.
+
+        A program that root has made setuid stays so, as Electron's sandbox needs. It must be
+        ``unedited``, or the app could pass that right on to another program by renaming it.
+        """
+        self._owned, self._is_recorded = owned, is_recorded
+        dest, owner = self._dest, self._permissions.owner
+        for name in unedited:
+            entry = dest.entries[name]
+            if entry.kind == "file" and entry.uid == "0" and entry.mode & stat.S_ISUID:
+                self._setuid_helpers.add(name)
+        if owner and dest.exists and dest.uid != owner and dest.naming != "fat":
+            self._changes += changed(f"{self._path} (owner)", dest.uid, owner)
+            self.steps.access[""] = Access(owner=_owner(owner, self._permissions.group))
+
+    def add(self, name: str, entry: Entry, source: str, new_mode: int | None = None) -> None:
+        """Plan for ``name`` to become like ``entry``, which is at the path ``source``.
+
+        Add parents first. ``new_mode`` replaces the default mode of something that is created.
+        """
+        if entry.kind == "link":
+            self._add_link(name, entry.link)
+            return
+        self._desired.add(name)
+        if parent_of(name) in self._private:
+            self._private.add(name)
+        old = self._dest.entries.get(name)
+        if old is not None and (old.kind, old.sha256) == (entry.kind, entry.sha256):
+            if old.kind == "file":
+                self.matching_files.append(name)
+            self.correct_access(name, old)
+            return
+        self._record_change(name, old, entry)
+        if old is not None and old.kind != entry.kind:
+            self._conflicts.add(name)
+            old = None
+        if entry.kind == "directory":
+            self.steps.directories.append(name)
+        else:
+            part = Part(self._staged_name(name, entry.sha256), source, entry.size)
+            self.files[part] = entry.sha256
+            self.steps.moves[name] = part.name
+        if self._dest.naming != "fat":  # which has no permissions
+            access = self.steps.access[name] = self._new_access(name, entry, old, new_mode)
+            if is_private_mode(access.mode):
+                self._private.add(name)
+
+    def leave_content(self, name: str, permissions: Permissions) -> None:
+        """Plan only ``permissions`` for an existing file. Call instead of :meth:`add`."""
+        self._desired.add(name)
+        self.correct_access(name, self._dest.entries[name], permissions)
+
+    def make_executable(self, name: str) -> None:
+        """Let those who can read an existing file run it. Call after :meth:`add`."""
+        old = self._dest.entries[name].mode
+        mode = executable_mode(old)
+        self._changes += changed(f"{self._display(name)} (mode)", f"{old:04o}", f"{mode:04o}")
+        access = self.steps.access.get(name, Access())
+        self.steps.access[name] = access._replace(mode=mode, is_mode_optional=True)
+
+    def _staged_name(self, name: str, sha256: str) -> str:
+        """Name a file after its content alone, so that its upload resumes after a rename.
+
+        A duplicate needs a name of its own, which is also what releases before 0.6.0 staged.
+        """
+        own = staged_name(name, sha256)
+        if sha256 in self._contents or self.staged_names.has_begun(own):
+            return self.staged_names.choose(own)
+        self._contents.add(sha256)
+        return self.staged_names.choose(staged_name("", sha256))
+
+    def _has_stale_staging(self, postponed: Collection[str]) -> bool:
+        if STAGING_NAME not in self._dest.entries:
+            return False
+        staged = {name for name in self.staged_names.listed if not is_trace(name)}
+        return not staged or not (staged - self.staged_names.of_others(staged)).issubset(postponed)
+
+    def _add_link(self, name: str, link: str) -> None:
+        old, before = self._dest.entries.get(name), None
+        if old is not None and old.kind == "link":
+            before = old.link
+            self._desired.add(name)
+            self.correct_access(name, old)
+        elif old is not None:
+            self._conflicts.add(name)
+            self._record_change(name, old, None)
+        if before != link:
+            self.links[name] = link
+            self._link_changes.append(Change(path=self._display(name), before=before, after=link))
+
+    def spare(self, names: Collection[str]) -> None:
+        """Delete these entries only if they are in the way. Call before :meth:`finish`."""
+        self._spared.update(names)
+
+    def finish(self, excludes: Excludes, *, delete: bool, postponed: Collection[str]) -> None:
+        """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
+        entries = self._dest.entries
+        candidates = self._conflicts | (entries.keys() - self._desired)
+        self._dest.expect_readable(self._desired)
+        leftovers = {name for name in candidates if posixpath.basename(name) in LEFTOVER_NAMES}
+        self.steps.obstacles += sorted(leftovers)
+        self._leftovers = leftovers
+        candidates -= leftovers
+        in_the_way = self._conflicts.copy()
+        if in_the_way:
+            for name in sorted(candidates):
+                if parent_of(name) in in_the_way:
+                    in_the_way.add(name)
+        removable = set[str]()
+        if delete and candidates:
+            removable = candidates & without_excluded(entries, excludes).keys()
+            removable -= self._spared - in_the_way
+            if self._owned is not None:
+                going = {*self.steps.moves, *removable.intersection(self._owned)}
+                journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
+                removable &= {*self._owned, *in_the_way, *journals}
+            self._dest.expect_readable(removable)
+        for name in sorted(candidates, reverse=True):  # children first
+            if name in removable:
+                (self.steps.obstacles if name in in_the_way else self.steps.removals).append(name)
+                if name not in self._conflicts:
+                    self._record_change(name, entries[name], None)
+            elif name in self._conflicts:
+                path = self._display(name)
+                hint = "remove it, or set delete: true"
+                if delete:
+                    hint = "it contains excluded files, so remove it first"
+                message = f"the {entries[name].kind} {path} is in the way: {hint}"
+                raise ModuleError(message, obstacle=path)
+            else:
+                removable.discard(parent_of(name))
+        # These are listed only on their own, so a review stays valid after an interruption.
+        if not self._changes and not self._dest.exists:
+            self._changes.append(Change(path=self._path, after="a directory"))
+        if not self._changes and (self._has_stale_staging(postponed) or leftovers):
+            self._changes.append(
+                Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
+            )
+        if not (self._changes or self.links or self._is_recorded):
+            self._changes.append(Change(path=f"{self._path} (list of files)", after="recorded"))
+
+    def rename_in_place(self, moved: Mapping[str, str]) -> None:
+        """Rename old files instead of copying them, if that is enough. Keys are new names."""
+        dest, wanted, removals = self._dest, self._permissions, set(self.steps.removals)
+        for name, old_name in moved.items():
+            old, folder = dest.entries[old_name], dest.entries.get(dest.nearest(name), dest)
+            if (
+                old_name in removals
+                and name not in dest.entries
+                and old.device == folder.device == dest.device
+                and wanted.mode in (None, old.mode)
+                and wanted.owner in (None, old.uid)
+                and wanted.group in (None, old.gid)
+            ):
+                self.steps.renames[name] = old_name
+                self.steps.access.pop(name, None)
+        spared = {self.steps.moves[name] for name in self.steps.renames}
+        self.files = {part: sha for part, sha in self.files.items() if part.name not in spared}
+
+    def limit_removals(self, current: SyncPlan) -> None:
+        """Leave in place what a newer plan does, such as a folder that the app has just used."""
+        allowed = set(current.steps.removals)
+        self.steps.removals = [name for name in self.steps.removals if name in allowed]
+
+    def drop_remaining_folders(self, after: Tree) -> None:
+        """Do not report the removal of a folder that has gained entries, and so is still there."""
+        removed = (name for name in self.steps.removals if name in after.entries)
+        folders = {name for name in removed if after.entries[name].kind == "directory"}
+        paths = set(map(self._display, folders))
+        self.steps.removals = [name for name in self.steps.removals if name not in folders]
+        self._changes = [change for change in self._changes if change.path not in paths]
+
+    @property
+    def needed_bytes(self) -> int:
+        """The free space that the transfer still needs."""
+        names = (name for name in self.staged_names.listed if not is_trace(name))
+        staged = [self._dest.entries[f"{STAGING_NAME}/{name}"] for name in names]
+        if any(entry.kind == "directory" for entry in staged):
+            return 0  # unknown until that leftover is removed, after which the transfer checks
+        needed = disk_bytes(part.size for part in self.files)
+        return needed - disk_bytes(entry.size for entry in staged)
+
+    def bytes_to_send(self, old_digests: Collection[str]) -> dict[Part, int]:
+        """Return the size of each file, without what is staged or will be copied from old files."""
+        missing: dict[Part, int] = {}
+        for part in self.files:
+            staged = self._dest.entries.get(f"{STAGING_NAME}/{part.name}")
+            if rest := part.rest(staged.size if staged and staged.size <= part.size else None):
+                missing[part] = rest.size - rest.offset
+        copies = {
+            self.files[part]: part.size for part in missing if self.files[part] in old_digests
+        }
+        if sum(copies.values()) < SMALL_BYTES:
+            return missing
+        return {part: size for part, size in missing.items() if self.files[part] not in copies}
+
+    @property
+    def old_files(self) -> OldFiles:
+        unwanted = self._dest.entries.keys() - self._desired
+        return OldFiles(self._dest, self.steps.moves, unwanted, staged_names=self.staged_names)
+
+    @property
+    def names_with_digests(self) -> list[str]:
+        """The files of which the diff shows a digest."""
+        return list(self._digests.values())
+
+    def mark_private(self, names: Collection[str]) -> None:
+        """Keep the digests of these files out of the redacted diff."""
+        self._private.update(names)
+
+    @property
+    def public_copies(self) -> list[str]:
+        """The files to write that every account can then read. Call :meth:`mark_private` first."""
+        return [name for name in self.steps.moves if name not in self._private]
+
+    def changes(self, *, redacted: bool = False) -> list[Change]:
+        """Return the diff, removals first. A long one ends with a digest of the omitted changes."""
+        changes = sorted(self._changes, key=lambda change: (change.after is not None, change.path))
+        if redacted:
+            changes = [
+                _hide(change) if self._digests.get(change.path) in self._private else change
+                for change in changes
+            ]
+        moved = {self._display(name): self.saved_to for name in self._saved}
+        moved |= {self._display(old): self._display(new) for new, old in self.steps.renames.items()}
+        changes = [
+            replace(change, moved_to=moved[change.path]) if change.path in moved else change
+            for change in changes
+        ]
+        if rest := changes[_MAX_CHANGES:]:
+            values = [(change.path, change.before, change.after) for change in rest]
+            digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]
+            changes[_MAX_CHANGES:] = [
+                Change(path=self._path, after=f"{len(rest)} more changes ({digest})")
+            ]
+        return changes + self._link_changes
+
+    @property
+    def _saved(self) -> Collection[str]:
+        return self.steps.saves.keys() if self.saved_to else ()
+
+    def essential_changes(self) -> list[Change]:
+        """Return all changes except the creation of folders that hold other new entries."""
+        parents = {parent_of(name) for name in self._desired}
+        implied = {self._display(name) for name in self.steps.directories if name in parents}
+        changes = (c for c in self._changes if c.before is not None or c.path not in implied)
+        return sorted(changes, key=lambda change: change.path) + self._link_changes
+
+    @property
+    def changes_content(self) -> bool:
+        """Whether it does more than correct permissions and clear away an unfinished transfer."""
+        return bool(self.steps.moves or self.steps.directories or self.steps.removals or self.links)
+
+    @property
+    def can_lose_edits(self) -> bool:
+        """Whether it takes the time of an upload before it replaces or deletes files."""
+        return bool(self.files and files_at_risk(self._dest, self.steps))
+
+    def expect_unedited(self, now: Tree) -> None:
+        """Refuse to lose an edit that was made while the files of a review were uploaded."""
+        for name in files_at_risk(self._dest, self.steps):
+            if name in now.entries and now.entries[name].stamp != self._dest.entries[name].stamp:
+                problem = f"{self._display(name)} changed during the upload"
+                raise ModuleError(f"{problem}: check and review it again", Reason.NOT_AS_REVIEWED)
+
+    def is_rest_of(self, earlier: SyncPlan) -> bool:
+        """Return whether this plan undoes nothing that was changed since the ``earlier`` one."""
+        names, earlier_names = (
+            {*plan.steps.obstacles, *plan.steps.moves, *plan.steps.removals}
+            for plan in (self, earlier)
+        )
+        before = earlier._dest.entries
+        return names <= earlier_names and all(
+            name in before and before[name].identity == self._dest.entries[name].identity
+            for name in files_at_risk(self._dest, self.steps)
+        )
+
+    def implied_owner(self) -> list[Change]:
+        """Return the owner of the new files, if they go to the account of a home."""
+        new = self.steps.moves.keys() - self._dest.entries.keys()
+        if not (self._permissions.allows_heir and any(map(self._dest.heir_of, new))):
+            return []
+        label = f"{self._path} (owner of new files)"
+        return shown_owner(label, self._dest.heir, self._dest.heir_name)
+
+    def owner_warnings(self, after: Tree) -> list[NamedWarning]:
+        """Warn about the replaced files that have lost their owner, given the folder afterwards."""
+        lost = [
+            (name, old.uid)
+            for name in self.steps.moves
+            if (old := self._dest.entries.get(name))
+            and (new := after.entries.get(name))
+            and old.kind == "file"
+            and new.uid not in (old.uid, self._permissions.owner)
+        ]
+        more = f" (and {len(lost) - 1} more)" if len(lost) > 1 else ""
+        return [owner_warning(self._display(name) + more, uid) for name, uid in lost[:1]]
+
+    def summary(self) -> str:
+        """Return the number and size of the changes, as text."""
+        steps, size = self.steps, format_bytes(sum(part.size for part in self.files))
+        files = "file" if len(self.files) == 1 else "files"
+        folders = "folder" if len(steps.directories) == 1 else "folders"
+        gone = {*steps.obstacles, *steps.removals} - self._leftovers
+        counts = {
+            f"{files} ({size}) copied": len(self.files),
+            f"{folders} created": len(steps.directories),
+            "link set" if len(self.links) == 1 else "links set": len(self.links),
+            "renamed": len(steps.renames),
+            "deleted": len(gone.difference(self._saved)) - len(steps.renames),
+            f"moved to {self.saved_to}": len(self._saved),
+            "with new permissions": len(
+                steps.access.keys() - {"", *steps.moves, *steps.directories}
+            ),
+        }
+        phrases = [f"{count} {text}" for text, count in counts.items() if count]
+        return ", ".join(phrases) or "no files copied"
+
+    def _new_access(
+        self, name: str, entry: Entry, old: Entry | None, new_mode: int | None
+    ) -> Access:
+        mode = self._permissions.mode
+        owner = _owner(self._permissions.owner, self._permissions.group)
+        heir = "" if owner else self._dest.heir_of(name)
+        if entry.kind != "file":
+            return Access(new_mode, owner, heir, is_mode_optional=True)
+        if old is None:
+            default = new_mode or (0o755 if entry.mode & stat.S_IXUSR else 0o644)
+            heir = heir if self._permissions.allows_heir else ""
+            return Access(
+                default if mode is None else mode, owner, heir, is_mode_optional=mode is None
+            )
+        old_owner = _owner(old.uid, old.gid)
+        if name in self._setuid_helpers:
+            return Access(old.mode, old_owner)
+        if mode is not None:
+            return Access(mode, owner, old_owner)
+        special_bits = 0 if owner else old.mode & 0o7000
+        return Access(
+            old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True
+        )
+
+    def correct_access(self, name: str, old: Entry, only: Permissions | None = None) -> None:
+        """Plan to give an entry the task's permissions, whatever its content."""
+        permissions = self._permissions if only is None else only
+        if not permissions or name in self._setuid_helpers:
+            return
+        path, mode = self._display(name), permissions.mode if old.kind == "file" else None
+        changes = changed(f"{path} (owner)", old.uid, permissions.owner or old.uid)
+        changes += changed(f"{path} (group)", old.gid, permissions.group or old.gid)
+        if mode is not None:
+            changes += changed(f"{path} (mode)", f"{old.mode:04o}", f"{mode:04o}")
+        if changes:
+            self._changes += changes
+            self.steps.access[name] = Access(mode, _owner(permissions.owner, permissions.group))
+
+    def _record_change(self, name: str, old: Entry | None, new: Entry | None) -> None:
+        path = self._display(name)
+        self._changes.append(Change(path=path, before=_describe(old), after=_describe(new)))
+        if old and old.kind == "file" and not old.sha256:
+            self.stamps[path] = old.stamp
+        if (old and old.sha256) or (new and new.sha256):
+            self._digests[path] = name
+
+    def _display(self, name: str) -> str:
+        name = name.encode("utf-8", "backslashreplace").decode()
+        if self._dest.naming == "windows" and "\\" in self._path:
+            return ntpath.join(self._path, name.replace("/", "\\"))
+        return posixpath.join(self._path, name)
+
+
+def files_at_risk(dest: Tree, steps: Commit) -> list[str]:
+    """Return the files of ``dest`` that ``steps`` replace or delete, except for our leftovers."""
+    return [
+        name
+        for name in sorted({*steps.obstacles, *steps.moves, *steps.removals} & dest.entries.keys())
+        if dest.entries[name].kind == "file" and posixpath.basename(name) not in LEFTOVER_NAMES
+    ]
+
+
+def _owner(uid: str | None, gid: str | None) -> str:
+    return (uid or "") + (f":{gid}" if gid else "")
+
+
+def _hide(change: Change) -> Change:
+    before, after = (
+        change.before and "(old content hidden)",
+        change.after and "(new content hidden)",
+    )
+    return Change(path=change.path, before=before, after=after)
+
+
+def _describe(entry: Entry | None) -> str | None:
+    if entry is None:
+        return None
+    if entry.kind != "file":
+        return f"a {entry.kind}"
+    return f"{entry.size} bytes" + (f", sha256 {entry.sha256[:32]}" if entry.sha256 else "")

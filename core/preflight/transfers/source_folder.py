@@ -1,0 +1,170 @@
+"""List a source folder on the controller.
+
+For a plain ``sync``, a link to a file counts as that file. An app's build keeps its links, unless
+they lead to a file that the target would lack. A build may also be a single file.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import posixpath
+import stat
+import threading
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from preflight.errors import ModuleError
+from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
+from preflight.sources.lfs import Identity
+from preflight.system import packed
+from preflight.system.threads import run_in_thread
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.listed_files import ListedFile, identity_of
+from preflight.transfers.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
+
+_MAX_LINK_CHAIN = 40
+
+
+class Found(NamedTuple):
+    """An entry, which has either a ``status`` or the destination of a ``link``."""
+
+    name: str
+    status: os.stat_result | None
+    link: str = ""
+
+
+def walk_source(
+    root: str, excludes: Excludes, *, is_build: bool, prefix: str = ""
+) -> Iterator[Found]:
+    """Yield the entries to copy from the controller. Blocks, and raises ``OSError``."""
+    for entry in packed.scandir(os.path.join(root, prefix)):
+        name, is_folder = prefix + entry.name, entry.is_dir()
+        if excludes.match(name, is_folder=is_folder):
+            continue
+        if name.count("/") >= MAX_DEPTH:
+            top = os.path.join(root, name.partition("/")[0])
+            raise ModuleError(f"{top} is more than {MAX_DEPTH} folders deep: remove or exclude it")
+        if is_build and entry.is_symlink() and (link := _link_to_keep(entry.path, name, excludes)):
+            yield Found(name, None, link)
+            continue
+        if entry.is_symlink() and not os.path.exists(entry.path):
+            problem = f"{entry.path} is a link to {os.readlink(entry.path)}, which cannot be found"
+            raise ModuleError(f"{problem}: repair, remove or exclude the link")
+        status = packed.stat(entry.path)  # on Windows, entry.stat() lacks the file's identity
+        if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
+            raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
+        yield Found(name, status)
+        if is_folder:
+            yield from walk_source(root, excludes, is_build=is_build, prefix=f"{name}/")
+
+
+def _link_to_keep(path: str, name: str, excludes: Excludes) -> str:
+    """Return where a build's link leads, or nothing if its file is copied in its place."""
+    link = os.readlink(path).replace(os.sep, "/")
+    is_in_build = stays_inside(name, link) and not excludes.covers(_follow(name, link))
+    # A virtual environment needs the target's own Python, which matches its standard library.
+    is_interpreter = Path(path).parent.with_name("pyvenv.cfg").is_file()
+    return link if is_in_build or is_interpreter or not os.path.isfile(path) else ""
+
+
+def _follow(name: str, link: str) -> str:
+    return posixpath.normpath(posixpath.join(parent_of(name), link))
+
+
+def linked_file(source: Tree, name: str) -> str:
+    """Return the file to copy in place of a link, for a target that has no links."""
+    current = name
+    for _ in range(_MAX_LINK_CHAIN):
+        entry = source.entries.get(current)
+        if entry is None or entry.kind == "directory":
+            break
+        if entry.kind == "file":
+            return current
+        current = _follow(current, entry.link)
+    problem = f"the target cannot store the link {source.root}/{name}"
+    raise ModuleError(f"{problem}: exclude it, or put a copy in its place")
+
+
+_scan_lock = threading.Lock()
+_latest_scans: dict[tuple[object, ...], tuple[int, Tree]] = {}
+_tickets = itertools.count()
+
+
+async def scan_source(path: Path, exclude: Sequence[str], *, is_build: bool) -> Tree:
+    """List and hash a source on the controller. Raises ``OSError``; do not modify the result.
+
+    Callers share any scan that started after their call, so a fleet needs only a few.
+    """
+    key, ticket = (path, is_build, *exclude), next(_tickets)
+
+    def scan() -> Tree:
+        with _scan_lock:
+            if key not in _latest_scans or _latest_scans[key][0] < ticket:
+                started = next(_tickets)
+                _latest_scans[key] = started, _scan(path, Excludes(exclude), is_build=is_build)
+            return _latest_scans[key][1]
+
+    return await run_in_thread(scan)
+
+
+def _scan(path: Path, excludes: Excludes, *, is_build: bool) -> Tree:
+    if is_build and packed.isfile(path):
+        folder, found = path.parent, [Found(path.name, packed.stat(path))]
+    else:
+        links = _bundled_links(path, excludes) if is_build else []
+        entries = walk_source(str(path), excludes, is_build=is_build)
+        folder, found = path, itertools.chain(entries, links)
+    tree = Tree(root=os.path.realpath(folder), origin=os.path.realpath(path))
+    for name, status, link in found:
+        if status is None:
+            tree.entries[name] = Entry(kind="link", link=link)
+        elif stat.S_ISDIR(status.st_mode):
+            tree.entries[name] = Entry(kind="directory", mode=status.st_mode)
+        else:
+            own = Identity(
+                status.st_size, DIGESTS.of(os.path.join(folder, *name.split("/")), status)
+            )
+            content = DIGESTS.pointers.get(own.sha256, own)
+            tree.entries[name] = Entry(
+                kind="file",
+                size=content.size,
+                mode=status.st_mode,
+                identity=identity_of(status),
+                sha256=content.sha256,
+                pointer=None if content is own else own,
+            )
+    DIGESTS.save()
+    return tree
+
+
+def as_listed(source: Tree, paths: Iterable[str]) -> Iterator[ListedFile]:
+    """Yield what :func:`scan_source` has found at these full paths."""
+    for path in paths:
+        entry = source.entries[path.removeprefix(f"{source.root}/")]
+        yield ListedFile(path, entry.identity, (entry.pointer or entry).sha256)
+
+
+def _bundled_links(folder: Path, excludes: Excludes) -> list[Found]:
+    if not packed.isfile(path := folder / BUNDLED_LINKS):
+        return []
+    damaged = ModuleError(f"{path} is damaged: stage the bundle again")
+    with packed.open_file(path) as file:
+        try:
+            links = msgspec.json.decode(file.read(), type=dict[str, str])
+        except msgspec.DecodeError as exc:
+            raise damaged from exc
+    if any(part in ("", ".", "..") for name in links for part in name.split("/")):
+        raise damaged
+    return [Found(name, None, link) for name, link in links.items() if not excludes.covers(name)]
+
+
+def unsupported_entry(path: str, kind: str) -> ModuleError:
+    """Return the error for something in a source that cannot be copied."""
+    fix = "remove or exclude it"
+    if "link" in kind:
+        fix = "to keep links, pack the folder as a tar file; or " + fix
+    return ModuleError(f"{path} is a {kind}, which sync does not copy: {fix}")
