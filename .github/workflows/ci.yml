@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: astral-sh/setup-uv@v6
       - run: uv run preflight demo
-      - run: uv run pytest tests/unit/preflight/project tests/unit/preflight/plan tests/unit/preflight_sdk
+      - run: uv run pytest tests/unit/preflight/project tests/unit/preflight/templating tests/unit/preflight/parsing tests/unit/preflight/plan tests/unit/preflight_sdk
 
   windows:
     runs-on: windows-latest
@@ -52,7 +52,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: astral-sh/setup-uv@v6
       - run: uv run preflight demo
-      - run: uv run pytest tests/unit/preflight/project/templating tests/unit/preflight/plan
+      - run: uv run pytest tests/unit/preflight/templating tests/unit/preflight/plan
       - name: Diagnose the local machine
         if: ${{ !cancelled() }}
         run: uv run preflight doctor -t local --modules --yes

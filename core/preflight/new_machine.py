@@ -11,14 +11,13 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError
+from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.source import parse_source
+from preflight.parsing.text_file import decode, encode_as
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, find_project, merge_vars, read_project
-from preflight.project.nested import as_dict, as_list
-from preflight.project.parsing.source import parse_source
-from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.project.root import CONFIG_NAME
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.variables import value_at
 from preflight.secrets.config_editor import append_entry, set_in_entry, set_value
 from preflight.secrets.hosts import resolve_credentials
@@ -27,6 +26,7 @@ from preflight.secrets.store import SecretStore, replace_file
 from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import IDENTITY_VARIABLE, Vault
 from preflight.system.locks import file_lock
+from preflight.templating.scope import REFERENCE
 
 _CONNECTIONS: dict[str, dict[str, object]] = {
     "ssh": {},

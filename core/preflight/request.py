@@ -17,6 +17,7 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.events import decode
+from preflight.parsing.text_file import read_limited
 from preflight.plan.completed_tasks import (
     Retry,
     changed_items,
@@ -33,7 +34,6 @@ from preflight.plan.completed_tasks import (
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
 from preflight.plugins.discovery import PluginSearch
-from preflight.project.parsing.text_file import read_limited
 from preflight.project.playbook.ad_hoc import NOT_KEPT
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_folder

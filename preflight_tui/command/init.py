@@ -12,7 +12,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.text_file import misnamed
+from preflight.parsing.text_file import misnamed
 from preflight.project.root import CONFIG_NAME
 from preflight_tui.command.schema import editor_schema
 from preflight_tui.command.shared.manual import manual_folder

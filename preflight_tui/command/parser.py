@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, NoReturn, Protocol, cast
 
 from preflight.errors import EXIT_USAGE
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight_tui.command.flag_groups import group_flags
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags

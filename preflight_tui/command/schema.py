@@ -9,12 +9,12 @@ from typing import cast
 
 from preflight.engine.queries import read_action
 from preflight.modules import BUILTINS
+from preflight.parsing.nested import as_dict, as_list
 from preflight.project.actions import BUILTIN_PREFIX, builtin_actions
 from preflight.project.inventory.loader import RawProject
-from preflight.project.nested import as_dict, as_list
 from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook, RawTask
 from preflight.project.schema import schema_of
-from preflight.project.templating.inputs import Input
+from preflight.templating.inputs import Input
 from preflight.warnings import Warn
 from preflight_tui.command.shared.manual import key_descriptions, without_links
 from preflight_tui.command.shared.module_reference import Param, params_of, summary

@@ -6,7 +6,7 @@ import yaml
 
 from preflight.events import to_json
 from preflight.project.playbook.raw import RawAction
-from preflight.project.templating.inputs import Input
+from preflight.templating.inputs import Input
 from preflight_tui.views.sanitize import plain
 
 _PLACEHOLDERS = {"bool": "false", "int": "0"}

@@ -9,7 +9,7 @@ from typing import cast
 
 import msgspec
 
-from preflight.project.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list
 
 _Schema = Mapping[str, object]
 

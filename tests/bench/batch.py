@@ -35,12 +35,12 @@ from preflight.plugins.pool import PluginPool  # noqa: E402
 from preflight.plugins.rpc import peer  # noqa: E402
 from preflight.project.playbook.model import TaskSpec  # noqa: E402
 from preflight.project.settings import Settings  # noqa: E402
-from preflight.project.templating.template import Scope as Names  # noqa: E402
 from preflight.run.inputs.task_items import TaskItems  # noqa: E402
 from preflight.run.task.loop_reporter import LoopReporter  # noqa: E402
 from preflight.run.task.plugin_loop import PluginLoopScheduler  # noqa: E402
 from preflight.system import pipes  # noqa: E402
 from preflight.targets.local.target import LocalTarget  # noqa: E402
+from preflight.templating.template import Scope as Names  # noqa: E402
 
 ITEMS = 1000
 ROUNDS = 5

@@ -16,7 +16,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "core"), str(ROOT / "plugins")]
 
-from preflight.project.templating.template import Scope as Names  # noqa: E402  # needs sys.path
+from preflight.templating.template import Scope as Names  # noqa: E402  # needs sys.path
 from tests.bench.batch import Meter, opened, ratio, task, timed  # noqa: E402
 from tests.support.ssh_fixtures import open_folder, ssh_over  # noqa: E402
 from tests.support.sshd import Sshd, sshd, sshd_skip_reason  # noqa: E402

@@ -18,8 +18,8 @@ from preflight.control import bind_kill_event
 from preflight.errors import Reason, TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import KillReport, Target
-from preflight.project.templating.references import KNOWN_KEYS
 from preflight.targets.posix import shell as posix_shell
+from preflight.templating.references import KNOWN_KEYS
 from tests.support.locking_plugin import assert_cleans_up
 from tests.support.processes import (
     LineCollector,

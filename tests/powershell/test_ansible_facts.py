@@ -2,8 +2,8 @@
 
 import socket
 
-from preflight.project.templating.ansible_names import FACTS
 from preflight.run.target.ansible_facts import collect_ansible_facts, windows
+from preflight.templating.ansible_names import FACTS
 from tests.support.powershell_rules import problems
 from tests.support.windows.targets import shares_powershell
 

@@ -9,8 +9,8 @@ import yaml
 
 from preflight.errors import ModuleError, TargetError
 from preflight.project.actions import find_action
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition, render
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition, render
 from tests.support.windows.machine import CONTROL_KEY, KIOSK_SID, literal
 from tests.support.windows.scripts import script
 from tests.support.windows.targets import shares_powershell

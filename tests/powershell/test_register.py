@@ -4,9 +4,9 @@ from pathlib import Path
 
 from preflight.modules import BUILTINS
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import Scope, render
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
 from preflight.run.task.results import CommandModule, TaskResults
+from preflight.templating.template import Scope, render
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")

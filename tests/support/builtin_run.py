@@ -17,9 +17,9 @@ from preflight.modules import BUILTINS
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.scope import Scope
 from preflight.run.context import RunContext
 from preflight.run.runner import Runner, RunOptions
+from preflight.templating.scope import Scope
 from tests.support.events import Recorder
 
 

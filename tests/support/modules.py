@@ -24,9 +24,9 @@ from preflight.interfaces.target import (
     Source,
 )
 from preflight.modules import BUILTINS
-from preflight.project.templating.template import Scope as Names
-from preflight.project.templating.template import render_text
 from preflight.targets.local.target import LocalTarget
+from preflight.templating.template import Scope as Names
+from preflight.templating.template import render_text
 
 
 class CountedTarget(LocalTarget):

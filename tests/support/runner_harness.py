@@ -30,10 +30,10 @@ from preflight.interfaces.target import Account, Target
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import Scope
 from preflight.run.context import RunContext
 from preflight.run.runner import Runner, RunOptions
 from preflight.targets.local.target import LocalTarget
+from preflight.templating.template import Scope
 from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
 from tests.support.events import Recorder

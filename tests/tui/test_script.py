@@ -12,9 +12,9 @@ import pytest
 from preflight.events import RunStarted, TargetInfo, TargetStarted, encode
 from preflight.modules import BUILTINS
 from preflight.project.playbook.loader import read_playbook
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.request import Request, save_request
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 from preflight_tui.console.actions.script import playbook
 from preflight_tui.console.interface import Options
 from preflight_tui.views.grid import Row

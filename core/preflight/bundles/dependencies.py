@@ -24,10 +24,10 @@ from msgspec.structs import replace
 from preflight.bundles.manifest import Machine
 from preflight.bundles.plugin_folders import PluginCall, PluginText
 from preflight.errors import ConfigError, PreflightError
+from preflight.parsing.nested import texts_in, texts_with_paths
+from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import texts_in, texts_with_paths
-from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import (
     TaskSpec,
     bundled_name,
@@ -42,10 +42,10 @@ from preflight.project.playbook.plugin_sources import (
 )
 from preflight.project.playbook.source_hints import missing_source_hint
 from preflight.project.playbook.used_vars import Text, referenced_strings
-from preflight.project.templating.scope import Scope, has_template
-from preflight.project.templating.secret_names import secret_names
 from preflight.sources.digests import ListFolder
 from preflight.system import packed
+from preflight.templating.scope import Scope, has_template
+from preflight.templating.secret_names import secret_names
 from preflight.warnings import NamedWarning, Warn
 
 Selection = tuple[Path, frozenset[str]]

@@ -21,7 +21,7 @@ from preflight.bundles.plan_file import PLAN_NAME, BundledPlan
 from preflight.project.inventory.hosts import PROCESSORS
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.task_keys import task_keys
-from preflight.project.templating.inputs import Inputs
+from preflight.templating.inputs import Inputs
 
 _SYSTEMS = ("windows", "linux", "darwin")
 

@@ -29,9 +29,9 @@ from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError
 from preflight.events.masking.names import is_plaintext_password
+from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
-from preflight.project.nested import texts_in, texts_with_paths
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.roles import visible_in, with_only
 from preflight.project.playbook.task_keys import slug

@@ -33,7 +33,6 @@ from preflight.notes.keeper import MAX_HALTS, NoteKeeper
 from preflight.notes.storage import Halt, Origin, Run
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
 from preflight.records.run_folders import list_runs
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_basis import BasisDigests
@@ -43,6 +42,7 @@ from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.rollout.planning import halt_not_noted
 from preflight.run.state.digests import Digests
 from preflight.system.open_files import connections_that_fit
+from preflight.templating.scope import Scope
 
 _VISIT_TIMEOUT_S = 15.0
 

@@ -31,6 +31,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
 from preflight.history.past_applies import past_applies
 from preflight.modules import BUILTINS, builtins_without, is_builtin
+from preflight.parsing.source import pause_collector
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.retry import (
     Retry,
@@ -51,7 +52,6 @@ from preflight.project.inventory.loader import (
     parse_selection,
     split_selectors,
 )
-from preflight.project.parsing.source import pause_collector
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.plugin_sources import is_command_line

@@ -38,7 +38,6 @@ from preflight.project.playbook.loader import load_action
 from preflight.project.playbook.raw import RawAction
 from preflight.project.root import project_folder
 from preflight.project.settings import Settings
-from preflight.project.templating.ansible_names import ALL_FACTS
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.run.sudo.asker import SudoAsker, postpone_timeout
 from preflight.run.sudo.messages import Operator
@@ -50,6 +49,7 @@ from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.open_files import connections_that_fit
 from preflight.targets import make_target
+from preflight.templating.ansible_names import ALL_FACTS
 from preflight.warnings import NamedWarning
 
 _sudo_asker = ContextVar[SudoAsker | None]("sudo_asker", default=None)

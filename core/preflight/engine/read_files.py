@@ -9,11 +9,11 @@ from pathlib import Path
 
 from preflight.engine.preparation import Prepared
 from preflight.engine.run_config import module_inputs
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.root import CONFIG_NAME
-from preflight.project.templating.scope import Scope, has_template
 from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.templating.scope import Scope, has_template
 
 
 class ReadFiles:

@@ -18,12 +18,12 @@ from preflight.engine.preparation import Prepared, try_prepare
 from preflight.engine.run_config import basis_digests, module_inputs
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
 from preflight.records.run_folders import PastRun, read_run
 from preflight.request import retry_request
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, read_key
 from preflight.run.target.resumption import obstacle_in_project
+from preflight.templating.scope import Scope
 
 
 async def needs_whole_playbook(run: PastRun) -> bool:

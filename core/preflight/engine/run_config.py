@@ -35,7 +35,6 @@ from preflight.plugins.pool import PluginPool
 from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.model import playbook_folders
 from preflight.project.settings import Settings
-from preflight.project.templating.template import Scope, render
 from preflight.records.gallery import Gallery
 from preflight.run.context import RunContext, StateStore
 from preflight.run.inputs.bundled_sources import VerifyFolder
@@ -47,6 +46,7 @@ from preflight.secrets.vault import Vault
 from preflight.sources.digests import DIGESTS, source_digest
 from preflight.sources.sync_memory import SyncMemory
 from preflight.targets import make_target
+from preflight.templating.template import Scope, render
 from preflight.warnings import WarningPolicy
 
 if TYPE_CHECKING:

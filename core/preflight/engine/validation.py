@@ -9,10 +9,10 @@ from functools import partial
 from preflight.advice import Advice
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
+from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.source import Source, read_source
 from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.project.nested import as_dict, as_list
-from preflight.project.parsing.source import Source, read_source
 from preflight.project.playbook.raw import split_names
 from preflight.project.root import CONFIG_NAME
 from preflight.validation.lint import duplicate_addresses, misread_values

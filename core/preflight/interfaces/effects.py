@@ -27,7 +27,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Generic, Literal, NamedTuple, TypeVar
 
 from preflight.interfaces.resources import Resource, normal_path, path_resource
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 
 if TYPE_CHECKING:
     from preflight.project.playbook.model import TaskSpec

@@ -21,7 +21,7 @@ from preflight.interfaces.effects import (
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.params import is_windows_path
-from preflight.project.nested import as_dict, as_list, texts_in
+from preflight.parsing.nested import as_dict, as_list, texts_in
 
 
 def no_effects(_args: Args) -> Effects:

@@ -9,7 +9,7 @@ from pathlib import PureWindowsPath
 import msgspec
 
 from preflight.interfaces.module import Args
-from preflight.project.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list
 
 
 class Elevation(msgspec.Struct, frozen=True):

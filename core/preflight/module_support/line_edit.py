@@ -11,7 +11,7 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
-from preflight.project.parsing.regexes import (
+from preflight.parsing.regexes import (
     REGEX_TIMEOUT_S,
     check_boundaries,
     compile_regex,

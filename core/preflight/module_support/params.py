@@ -15,10 +15,10 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.project.nested import as_dict
-from preflight.project.parsing.modes import EXPECTED_MODE, SYMBOLIC_MODE
-from preflight.project.parsing.source import json_pointer
-from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
+from preflight.parsing.modes import EXPECTED_MODE, SYMBOLIC_MODE
+from preflight.parsing.nested import as_dict
+from preflight.parsing.source import json_pointer
+from preflight.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
 from preflight.project.playbook.model import resolve_source, users_folder
 from preflight.project.playbook.source_hints import missing_source_hint
 from preflight.project.schema import omit_empty, omit_none, violations

@@ -33,9 +33,9 @@ from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import Scalar, as_text, bind, invalid
-from preflight.project.nested import as_dict
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition
+from preflight.parsing.nested import as_dict
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition
 from preflight.warnings import Warn
 
 _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")

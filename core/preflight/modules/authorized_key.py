@@ -84,7 +84,7 @@ from preflight.module_support.paths.inspection import (
 )
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import NEED, assign, expect, padded
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.transfers.content import content_of, put_content
 from preflight.transfers.posix import PROLOGUE
 from preflight.warnings import Warn

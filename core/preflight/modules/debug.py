@@ -22,7 +22,7 @@ from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import invalid
-from preflight.project.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list
 
 _MAX_CHARS = 64 * 1024
 

@@ -71,7 +71,7 @@ from preflight.module_support.paths.inspection import (
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import assign
 from preflight.module_support.trial import Machine, Trial, ensure_trial
-from preflight.project.parsing.modes import known_mode, parse_mode
+from preflight.parsing.modes import known_mode, parse_mode
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.warnings import NamedWarning, Warn
 

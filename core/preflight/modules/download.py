@@ -92,7 +92,7 @@ from preflight.module_support.paths.inspection import PathState, expect_file, ex
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.web.urls import display_url, parse_url
-from preflight.project.parsing.modes import parse_mode
+from preflight.parsing.modes import parse_mode
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
 from preflight.transfers.content import content_at, put_content

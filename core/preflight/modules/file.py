@@ -140,8 +140,8 @@ from preflight.module_support.paths.inspection import (
 )
 from preflight.module_support.paths.permissions import Permissions, executable_mode
 from preflight.module_support.trial import Machine, Trial, ensure_trial
-from preflight.project.parsing.modes import known_mode, leaves_reading_open, parse_mode
-from preflight.project.parsing.text_file import decode, encode_as, encoding_message, read_limited
+from preflight.parsing.modes import known_mode, leaves_reading_open, parse_mode
+from preflight.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import is_private_mode, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer

@@ -86,7 +86,7 @@ from preflight.module_support.by_runtime import EVERYWHERE
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import ControllerPath, bind, invalid, source_file
 from preflight.modules.capture import MAX_BYTES, capture
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.settings import Duration, parse_duration
 from preflight.system import packed
 from preflight.warnings import Warn

@@ -109,8 +109,8 @@ from preflight.module_support.script_output import (
     only_line,
 )
 from preflight.module_support.trial import Machine, Trial
-from preflight.project.nested import as_list
-from preflight.project.parsing.text_file import MISTYPED, UNEXPANDED
+from preflight.parsing.nested import as_list
+from preflight.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint

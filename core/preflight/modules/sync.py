@@ -74,7 +74,7 @@ from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.update import Updated, update_folder
-from preflight.project.parsing.modes import RelativeMode, parse_mode
+from preflight.parsing.modes import RelativeMode, parse_mode
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.deletion import (

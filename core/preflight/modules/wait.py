@@ -21,7 +21,7 @@ from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.params import Scalar, as_text, bind, invalid, quote_path
 from preflight.module_support.script_output import CLOCK, assign, error_summary
-from preflight.project.parsing.text_file import UNEXPANDED
+from preflight.parsing.text_file import UNEXPANDED
 from preflight.project.settings import Duration, parse_duration
 from preflight.scripting.posix import IS_MISSING
 

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from preflight.errors import Reason
+from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import TaskSpec, resolve_source
-from preflight.project.templating.ansible_names import FACTS, mentioned_facts
-from preflight.project.templating.results import Unavailable
-from preflight.project.templating.scope import has_template
+from preflight.templating.ansible_names import FACTS, mentioned_facts
+from preflight.templating.results import Unavailable
+from preflight.templating.scope import has_template
 
 _OF_ACCOUNT = ("user_id", "user_dir")
 

@@ -17,8 +17,8 @@ from preflight.errors import PreflightError, Reason
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import FindSecret, Scope
-from preflight.project.templating.template import evaluate_condition, render, render_text
+from preflight.templating.scope import FindSecret, Scope
+from preflight.templating.template import evaluate_condition, render, render_text
 
 UNKNOWN = "{{ ? }}"
 """Stands for a value that only a run knows. To ``has_template`` it is still a template."""

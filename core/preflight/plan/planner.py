@@ -11,13 +11,13 @@ from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
+from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
-from preflight.project.nested import TextJoiner, texts_in
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.templating.ansible_names import mentioned_facts
 from preflight.project.variables import parse_override
+from preflight.templating.ansible_names import mentioned_facts
 
 _FACTS = re.compile(r"\b(facts|env)\b")
 

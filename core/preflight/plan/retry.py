@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterator, Sequence
 import msgspec
 
 from preflight.errors import ConfigError, Problem
+from preflight.parsing.suggest import did_you_mean
 from preflight.plan.completed_tasks import Retry, covers
 from preflight.plan.planner import CompletedTask, TargetPlan
-from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import TaskSpec, actions_of
 from preflight.project.playbook.task_keys import slug
 from preflight.system.listing import first_few

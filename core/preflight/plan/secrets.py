@@ -9,8 +9,8 @@ from preflight.errors import ConfigError, PreflightError
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host, Jump
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope, refuse_secret
-from preflight.project.templating.template import render
+from preflight.templating.scope import Scope, refuse_secret
+from preflight.templating.template import render
 
 
 def login_secrets(

@@ -16,10 +16,10 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.events import PluginFile, PluginPlace
+from preflight.parsing.suggest import did_you_mean
 from preflight.plugins.exec_errors import ON_WINDOWS, SUFFIXES, not_executable_reason
 from preflight.project.actions.remote import locate
 from preflight.project.inventory.hosts import PROCESSORS
-from preflight.project.parsing.suggest import did_you_mean
 from preflight.system.accounts import mode_allows
 
 PREFIX = "preflight-plugin-"

@@ -24,10 +24,10 @@ from preflight.events import Change
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
 from preflight.interfaces.target import NO_SHELL
+from preflight.parsing.modes import known_mode
+from preflight.parsing.nested import as_dict
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.privacy import is_windows, public_files
-from preflight.project.nested import as_dict
-from preflight.project.parsing.modes import known_mode
 from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
 from preflight.redaction import (
     hidden,

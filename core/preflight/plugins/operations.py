@@ -14,6 +14,7 @@ import msgspec
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, KILLED_CHILDREN, NO_SHELL
+from preflight.parsing.text_file import UNEXPANDED
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
 from preflight.plugins.file_rules import FileRules
@@ -57,7 +58,6 @@ from preflight.plugins.rpc.messages import (
 )
 from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import describe_too_large
-from preflight.project.parsing.text_file import UNEXPANDED
 from preflight.scripting.user_session import in_session
 from preflight.warnings import Warn
 

@@ -14,12 +14,12 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError, PluginError, Problem, Reason
+from preflight.parsing.text_file import decode
 from preflight.plugins.descriptors import digest
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
 from preflight.plugins.exec_errors import command_for, describe_start_error
 from preflight.plugins.own_files import own_digests
 from preflight.plugins.python import needs_our_python
-from preflight.project.parsing.text_file import decode
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.system.atomic import atomic_write
 

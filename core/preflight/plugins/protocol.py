@@ -13,9 +13,9 @@ from msgspec import Meta
 
 from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, Change, TargetInfo
+from preflight.parsing.nested import as_list
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
-from preflight.project.nested import as_list
 
 HOST_VERSIONS = (2, 2)
 """The lowest and highest protocol version that the host offers."""

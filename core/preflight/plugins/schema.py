@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING, Protocol, cast
 import msgspec
 
 from preflight.events.masking import truncate
-from preflight.project.parsing.regexes import compile_regex
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.regexes import compile_regex
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.schema import SAFEGUARDS, is_lone_template
-from preflight.project.templating.scope import REFERENCE
-from preflight.project.templating.template import has_template
+from preflight.templating.scope import REFERENCE
+from preflight.templating.template import has_template
 
 if TYPE_CHECKING:
     from jsonschema.exceptions import ValidationError

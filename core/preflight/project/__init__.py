@@ -1,1 +1,1 @@
-"""Load a project's files: playbooks, inventory, actions and templates."""
+"""Load a project's files: playbooks, inventory and actions."""

@@ -6,7 +6,7 @@ import os
 from functools import cache
 from pathlib import Path
 
-from preflight.project.parsing.text_file import misnamed
+from preflight.parsing.text_file import misnamed
 
 CONFIG_NAME = "preflight.yml"
 _MARKERS = (CONFIG_NAME, "preflight.lock", "actions", ".git")

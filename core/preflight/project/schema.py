@@ -17,12 +17,12 @@ from typing import TYPE_CHECKING, NamedTuple, NoReturn, TypeVar, cast
 import msgspec
 from msgspec import inspect
 
-from preflight.project.nested import KeyPath, as_dict
-from preflight.project.parsing.modes import SYMBOLIC_MODE
-from preflight.project.parsing.suggest import did_you_mean, nearest
-from preflight.project.parsing.text_file import BACKSLASH_HINT, ESCAPED_PATH, MISTYPED, UNEXPANDED
+from preflight.parsing.modes import SYMBOLIC_MODE
+from preflight.parsing.nested import KeyPath, as_dict
+from preflight.parsing.suggest import did_you_mean, nearest
+from preflight.parsing.text_file import BACKSLASH_HINT, ESCAPED_PATH, MISTYPED, UNEXPANDED
 from preflight.project.settings import DURATION_PATTERN
-from preflight.project.templating.template import has_template
+from preflight.templating.template import has_template
 
 if TYPE_CHECKING:
     from jsonschema.exceptions import ValidationError

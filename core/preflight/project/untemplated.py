@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from preflight.project.nested import texts_with_paths
+from preflight.parsing.nested import texts_with_paths
 from preflight.project.schema import Violation
-from preflight.project.templating.scope import REFERENCE
+from preflight.templating.scope import REFERENCE
 
 CREDENTIAL_FIELDS = ("password", "private_key", "private_key_passphrase")
 """The host fields that may refer to a secret."""

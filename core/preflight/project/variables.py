@@ -8,7 +8,7 @@ from typing import cast
 import msgspec
 
 from preflight.errors import ConfigError
-from preflight.project.nested import as_dict
+from preflight.parsing.nested import as_dict
 
 OVERRIDE_FORMS = """write -e NAME=VALUE for each variable, and a list as 'NAME={{ ["a", "b"] }}'"""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight.warnings import RETIRED, Warn
 
 

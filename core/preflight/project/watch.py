@@ -10,12 +10,12 @@ from typing import Annotated, Literal, TypeAlias, cast
 import msgspec
 from msgspec import Meta
 
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation
 from preflight.project.selection import is_pattern, matches_any
 from preflight.project.settings import Duration
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import SECRET_CALL
+from preflight.templating.scope import REFERENCE
 
 Kind: TypeAlias = Literal["offline", "no_login", "unhealthy", "unknown", "check_failed", "drift"]
 """What can be wrong with a target, the most important kind first."""

@@ -24,8 +24,6 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import Result
-from preflight.project.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.records.gallery import Gallery
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
@@ -34,6 +32,8 @@ from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import UnfinishedWork
 from preflight.run.sudo.asker import SudoAsker
+from preflight.templating.results import Result
+from preflight.templating.scope import FindSecret, Scope, refuse_secret
 
 EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""

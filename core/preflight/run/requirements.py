@@ -11,9 +11,9 @@ from preflight.interfaces.target import Target
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.run.inputs.task_items import TaskItems
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 
 _ROOT = ("root", "0")
 

@@ -14,8 +14,8 @@ from typing import NamedTuple, cast
 import yaml
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.nested import as_dict, as_list
-from preflight.project.parsing.source import parse_source
+from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.source import parse_source
 from preflight.project.variables import value_at
 
 _BREAK = re.compile(r"\r\n|[\r\n\x85\u2028\u2029]")  # the line breaks of YAML 1.1

@@ -10,9 +10,9 @@ import msgspec
 from preflight import debug_log
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host, Jump
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import CREDENTIAL_FIELDS
 from preflight.secrets.identities import secret_error
+from preflight.templating.scope import REFERENCE
 
 SecretLookup = Callable[[str], str | None]
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TypeAlias, TypeVar
 
 from preflight.errors import PreflightError, Reason
-from preflight.project.parsing.text_file import DOS_END, read_limited, strip_bom
+from preflight.parsing.text_file import DOS_END, read_limited, strip_bom
 from preflight.secrets.lazy_pyrage import pyrage
 from preflight.secrets.prompts import Ask
 

@@ -18,8 +18,8 @@ import pyrage
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
+from preflight.parsing.text_file import decode, encode_as
 from preflight.project.inventory.loader import find_project
-from preflight.project.parsing.text_file import decode, encode_as
 from preflight.project.root import CONFIG_NAME
 from preflight.project.settings import SecretsConfig
 from preflight.secrets import former

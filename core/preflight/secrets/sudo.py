@@ -15,9 +15,9 @@ from preflight.errors import ConfigError, PreflightError
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.secrets.hosts import SecretLookup
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 from preflight.warnings import NamedWarning, Warn
 
 

@@ -12,16 +12,16 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError, PreflightError, Problem
+from preflight.parsing.modes import fixed_bits, leaves_reading_open
+from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import TextJoiner, texts_in
-from preflight.project.parsing.modes import fixed_bits, leaves_reading_open
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.templating.scope import SECRET_NAME, Scope
-from preflight.project.templating.secret_names import secret_names
 from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
+from preflight.templating.scope import SECRET_NAME, Scope
+from preflight.templating.secret_names import secret_names
 from preflight.warnings import NamedWarning, Warn
 
 _SECRET_WORD = "secret"

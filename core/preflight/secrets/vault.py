@@ -10,10 +10,9 @@ from pathlib import Path
 from preflight import debug_log
 from preflight.advice import Advice
 from preflight.errors import ConfigError, PreflightError
-from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.text_file import decode, read_limited
 from preflight.project.settings import SecretFile, SecretsConfig
-from preflight.project.templating.scope import SECRET_NAME
 from preflight.secrets import former
 from preflight.secrets.identities import (
     Key,
@@ -26,6 +25,7 @@ from preflight.secrets.identities import (
 from preflight.secrets.lazy_pyrage import pyrage
 from preflight.secrets.prompts import VARIABLE_PREFIX, Ask, no_prompt, question_for
 from preflight.system.paths import expand_user, resolve_path
+from preflight.templating.scope import SECRET_NAME
 
 IDENTITY_VARIABLE = "PREFLIGHT_AGE_IDENTITY"
 """The environment variable with a key or a key's path. It overrides ``preflight.yml``."""

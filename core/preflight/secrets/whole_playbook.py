@@ -19,15 +19,12 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError
+from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import TextJoiner, texts_in
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts, read_template
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
-from preflight.project.templating.derived import DerivedSecrets
-from preflight.project.templating.scope import has_template
-from preflight.project.templating.secret_names import secret_names
 from preflight.secrets import former
 from preflight.secrets.usage import (
     may_reference_secret,
@@ -36,6 +33,9 @@ from preflight.secrets.usage import (
 )
 from preflight.secrets.vault import Vault
 from preflight.system.paths import ensure_private_directory
+from preflight.templating.derived import DerivedSecrets
+from preflight.templating.scope import has_template
+from preflight.templating.secret_names import secret_names
 
 _TEMPLATE_PARAM = "content_template"
 _ANY_SECRET = Text("{{ secret(name) }}")  # stands for a template file that cannot be identified

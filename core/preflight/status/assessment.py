@@ -52,8 +52,6 @@ from preflight.project.checkout import Checkout, read_checkout
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.records.run_folders import runs_folder
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -64,6 +62,8 @@ from preflight.status.playbooks import LoadedPlaybook, Playbooks, always_changes
 from preflight.status.shared_health import superseded_health
 from preflight.status.state_diff import may_run, owed_items, owed_tasks
 from preflight.status.targets import TargetStatus
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
 _SHORT_HASH = 7

@@ -24,14 +24,14 @@ from preflight.project.inventory.loader import Project, select
 from preflight.project.playbook.discovery import find_playbooks, guess_targets
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.request import Request
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, read_key
 from preflight.run.state.files import StatePaths
 from preflight.run.state.triggers import Handlers
 from preflight.status.targets import TargetStatus
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 
 
 class LoadedPlaybook:

@@ -18,9 +18,6 @@ from preflight.plan.ansible_facts import usable_facts
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.ansible_names import ALL_FACTS
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition, render
 from preflight.run.inputs.state_digests import content_digests, due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import CONTENT_SUFFIX, Digests, read_key
@@ -29,6 +26,9 @@ from preflight.run.state.model import PlaybookState, TaskState
 from preflight.run.state.old_formats import UNKNOWN
 from preflight.run.state.removed_tasks import each_once, removed_from_import
 from preflight.run.state.triggers import Handlers
+from preflight.templating.ansible_names import ALL_FACTS
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition, render
 
 Verdict = Literal["new", "changed", "unfinished", "same", "removed"]
 

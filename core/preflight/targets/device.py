@@ -8,10 +8,10 @@ from preflight.errors import Reason, TargetError
 from preflight.events import TargetInfo
 from preflight.interfaces.target import NO_SHELL, Account, Notice
 from preflight.project.inventory.hosts import Host
-from preflight.project.templating.references import KNOWN_KEYS
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.network import format_address
 from preflight.targets.ssh.tcp import CONNECT_S, open_tcp
+from preflight.templating.references import KNOWN_KEYS
 
 
 class DeviceTarget:

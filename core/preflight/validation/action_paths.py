@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from preflight.parsing.text_file import UNEXPANDED
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions import BUILTIN_PREFIX
-from preflight.project.parsing.text_file import UNEXPANDED
 from preflight.warnings import NamedWarning, Warn
 
 _PATH_INPUTS = ("dest", "folder", "command", "git_path")

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from preflight.errors import Problem
-from preflight.plan.planner import TargetPlan
-from preflight.project.ansible_vault import (
+from preflight.parsing.ansible_vault import (
     ENCRYPTED,
     VAULT_ADVICE,
     encrypted_message,
     encrypted_paths,
     is_encrypted,
 )
+from preflight.parsing.nested import as_dict
+from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.ansible_connection import is_connection_variable
 from preflight.project.inventory.loader import Project
-from preflight.project.nested import as_dict
 from preflight.project.playbook.model import Playbook
 from preflight.project.variables import value_at
 from preflight.validation.ansible_become import is_become_variable

@@ -14,11 +14,11 @@ from jinja2 import nodes
 
 from preflight.errors import PreflightError
 from preflight.modules import BUILTINS
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.playbook.used_vars import Text
-from preflight.project.templating.filters import VERSION_OPERATORS
-from preflight.project.templating.parser import parse, parse_file
-from preflight.project.templating.references import (
+from preflight.templating.filters import VERSION_OPERATORS
+from preflight.templating.parser import parse, parse_file
+from preflight.templating.references import (
     lookup_path,
     mentioned_paths,
     operands,
@@ -26,8 +26,8 @@ from preflight.project.templating.references import (
     required_paths,
     unknown_facts,
 )
-from preflight.project.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
-from preflight.project.templating.template import mentioned_vars
+from preflight.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
+from preflight.templating.template import mentioned_vars
 
 _BOOLEAN_WORDS = ("", "true", "false", "yes", "no", "on", "off", "0", "1")
 _STAT_FLAGS = ("exists", "isreg", "isdir", "islnk")

@@ -23,11 +23,11 @@ from preflight.interfaces.effects import EXISTENCE, Claim
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.builtin import Builtin
 from preflight.modules import BUILTINS, is_builtin
+from preflight.parsing.modes import modes_contradict
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.parsing.modes import modes_contradict
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.scope import has_template
+from preflight.templating.scope import has_template
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_ITEMS = 1000  # compared per loop

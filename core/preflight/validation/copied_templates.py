@@ -12,11 +12,11 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from preflight.module_support.effects import is_absent
+from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source
-from preflight.project.templating.template import has_template
+from preflight.templating.template import has_template
 from preflight.validation.named_sources import source_items
 from preflight.warnings import NamedWarning, Warn
 

@@ -7,14 +7,14 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from preflight.module_support.effects import is_absent
+from preflight.parsing.nested import texts_in
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import texts_in
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.roles import visible_in
 from preflight.project.playbook.used_vars import Text
-from preflight.project.templating.template import required_vars
 from preflight.project.variables import value_at
+from preflight.templating.template import required_vars
 
 
 def is_enabled(step: TaskSpec | Action, task: TaskSpec, plan: TargetPlan) -> bool:

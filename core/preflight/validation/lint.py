@@ -7,14 +7,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from preflight.advice import Advice
 from preflight.modules import BUILTINS
+from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.source import PLAIN, Source
+from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.text_file import BACKSLASH_HINT
 from preflight.project.inventory.hosts import PROCESSORS, Host
-from preflight.project.nested import as_dict, texts_in
-from preflight.project.parsing.source import PLAIN, Source
-from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.parsing.text_file import BACKSLASH_HINT
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.playbook.used_vars import Text
-from preflight.project.templating.scope import REFERENCE
+from preflight.templating.scope import REFERENCE
 from preflight.warnings import NamedWarning, Warn
 
 # "C:\temp" and "\\nas\films" in double quotes, where \t is a tab and \f a form feed.

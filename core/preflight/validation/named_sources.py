@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from preflight.errors import PreflightError
 from preflight.module_support.effects import is_absent
+from preflight.parsing.nested import as_list
 from preflight.plan.offline import OfflineRenderer
-from preflight.project.nested import as_list
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import has_template
+from preflight.templating.template import has_template
 from preflight.validation.prerender import failure_counts, prerender_item
 
 _GUARDS = ("creates", "check_script", "check_file")  # with these, a source may never be read

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
-from preflight.project.templating.scope import Scope
 from preflight.run.inputs.loop_items import loop_values
+from preflight.templating.scope import Scope
 
 _MAX_ITEMS = 1000  # validated per loop, since every run begins with that
 

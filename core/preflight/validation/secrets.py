@@ -8,15 +8,15 @@ from pathlib import Path
 
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.events.masking.names import is_plaintext_password
+from preflight.parsing.nested import texts_in, texts_with_paths
+from preflight.parsing.source import Source, read_source
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import texts_in, texts_with_paths
-from preflight.project.parsing.source import Source, read_source
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.root import CONFIG_NAME
-from preflight.project.templating.scope import REFERENCE
 from preflight.secrets.identities import normalize_age
 from preflight.secrets.usage import used_names
 from preflight.secrets.vault import Vault
+from preflight.templating.scope import REFERENCE
 from preflight.warnings import NamedWarning, Warn
 
 _STANZA = b"-> "

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import texts_in, texts_with_paths
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.used_vars import Text, texts_of
 from preflight.project.variables import value_at

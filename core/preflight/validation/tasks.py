@@ -18,14 +18,14 @@ from preflight.interfaces.target import NO_SHELL, Become
 from preflight.module_support.by_runtime import WINDOWS, ValidatesOnRuntime
 from preflight.module_support.params import bind, describe_violations, is_windows_path
 from preflight.modules import BUILTINS, is_builtin
+from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.source import pause_collector
+from preflight.parsing.text_file import MAX_FILE_BYTES
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import CachedSchemas, become_refusal, may_become
 from preflight.plugins.discovery import Discovery
 from preflight.project.inventory.hosts import Host
-from preflight.project.nested import as_dict, texts_in
-from preflight.project.parsing.source import pause_collector
-from preflight.project.parsing.text_file import MAX_FILE_BYTES
 from preflight.project.playbook.model import (
     Playbook,
     TaskSpec,
@@ -33,10 +33,10 @@ from preflight.project.playbook.model import (
     resolve_source,
 )
 from preflight.project.playbook.source_hints import is_only_in_templates, missing_source_hint
-from preflight.project.templating.scope import REFERENCE
-from preflight.project.templating.template import has_template
 from preflight.sources.git_ignored import ANY_NAME, would_ignore
 from preflight.system.paths import case_hint, expand_user
+from preflight.templating.scope import REFERENCE
+from preflight.templating.template import has_template
 from preflight.validation.named_sources import source_items
 from preflight.validation.prerender import failure_counts, later_items, prerender, prerender_item
 

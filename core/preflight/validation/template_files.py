@@ -11,7 +11,7 @@ from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import read_template
-from preflight.project.templating.template import check_template_file, has_template, required_vars
+from preflight.templating.template import check_template_file, has_template, required_vars
 from preflight.validation.named_sources import source_items
 
 _PARAM = "content_template"

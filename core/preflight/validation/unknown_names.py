@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import Playbook
 
 ModuleKind = Callable[[str], str | None]

@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.errors import Problem
+from preflight.parsing.ansible_vault import ENCRYPTED, VAULT_ADVICE, encrypted_message
+from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.suggest import did_you_mean
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
-from preflight.project.ansible_vault import ENCRYPTED, VAULT_ADVICE, encrypted_message
 from preflight.project.inventory.loader import Project, merge_vars
-from preflight.project.nested import as_dict, texts_in
-from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
     Action,
@@ -33,10 +33,10 @@ from preflight.project.playbook.roles import every_value, roles_around, visible_
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
-from preflight.project.templating import ansible_names
-from preflight.project.templating.scope import WITH_TAGS
-from preflight.project.templating.template import check_template, has_template, required_vars
 from preflight.project.variables import OVERRIDE_FORMS, value_at
+from preflight.templating import ansible_names
+from preflight.templating.scope import WITH_TAGS
+from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn

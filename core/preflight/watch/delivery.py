@@ -23,13 +23,13 @@ import msgspec
 
 from preflight import __version__, debug_log
 from preflight.events.masking import Secrets, truncate
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import SECRET_CALL
 from preflight.project.watch import Destination, is_web_address
 from preflight.secrets.vault import Vault
 from preflight.system import pipes
 from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import Process, describe_exit
+from preflight.templating.scope import REFERENCE
 from preflight.watch.messages import MAX_TEXT_CHARS, Message
 from preflight.watch.outbox import DeliveryError
 

@@ -10,11 +10,11 @@ from preflight.engine.queries import describe_route
 from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
+from preflight.parsing.nested import as_dict, as_list
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import host_selector, layers_of, select
-from preflight.project.nested import as_dict, as_list
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.variables import Origin, explain
+from preflight.templating.scope import REFERENCE
 from preflight_tui.command.inventory.list import project_with_inventory
 from preflight_tui.command.shared.flags import add_output_flags
 from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_table

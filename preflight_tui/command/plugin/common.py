@@ -11,13 +11,13 @@ import msgspec
 
 from preflight.engine.queries import find_plugins, inspect_plugins
 from preflight.errors import ConfigError, PluginError
+from preflight.parsing.source import read_source
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, PluginSearch
 from preflight.plugins.exec_errors import SUFFIXES
 from preflight.plugins.inspection import Inspection
 from preflight.plugins.launch import environment_of, with_dependencies
 from preflight.plugins.pins import command_of
 from preflight.project.inventory.loader import find_project
-from preflight.project.parsing.source import read_source
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.preparation import plugin_search
 from preflight_tui.command.shared.printing import print_error, print_json

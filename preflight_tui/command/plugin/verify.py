@@ -14,6 +14,7 @@ import msgspec
 
 from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking import Secrets
+from preflight.parsing.nested import texts_in
 from preflight.plugins.discovery import PREFIX
 from preflight.plugins.exec_errors import not_executable_reason
 from preflight.plugins.verify.driver import kill_all
@@ -31,11 +32,10 @@ from preflight.plugins.verify.targets import (
     MemoryTarget,
 )
 from preflight.project.inventory.loader import Project, find_project, select
-from preflight.project.nested import texts_in
-from preflight.project.templating.scope import REFERENCE
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.targets import make_target
+from preflight.templating.scope import REFERENCE
 from preflight_tui.command.plugin.common import (
     install_dependencies,
     load_argument,

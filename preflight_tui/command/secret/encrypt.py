@@ -7,7 +7,7 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.text_file import read_limited, read_stream_limited
+from preflight.parsing.text_file import read_limited, read_stream_limited
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
 from preflight_tui.command.shared.printing import print_line

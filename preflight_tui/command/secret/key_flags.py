@@ -7,7 +7,7 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.text_file import decode, read_limited
 from preflight.project.root import project_folder
 from preflight.secrets.identities import is_key, reject_inline_key
 from preflight.system.paths import expand_user

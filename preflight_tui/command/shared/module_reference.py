@@ -22,7 +22,7 @@ from preflight.module_support.builtin import Builtin, Category
 from preflight.module_support.by_runtime import EVERYWHERE, WINDOWS
 from preflight.modules import BUILTINS, reference_text
 from preflight.project.playbook.ansible import equivalents
-from preflight.project.templating.ansible_names import NAMES
+from preflight.templating.ansible_names import NAMES
 
 COMMAND = "python -m preflight_tui.command.shared.module_reference"
 _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.events import Change, TaskSource
-from preflight.project.parsing.source import read_source, read_text
+from preflight.parsing.source import read_source, read_text
 from preflight.request import load_request
 from preflight_tui.console.actions import retry
 from preflight_tui.console.actions.task_source import open_editor, source_warning

@@ -11,10 +11,10 @@ from preflight.errors import ConfigError, PreflightError
 from preflight.project.inventory.loader import find_project, merge_vars
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.project.root import CONFIG_NAME
-from preflight.project.templating.scope import REFERENCE
 from preflight.run.sudo.messages import SudoAnswer
 from preflight.secrets.prompts import no_prompt
 from preflight.system.paths import expand_user
+from preflight.templating.scope import REFERENCE
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.interface import Console
 from preflight_tui.views.sanitize import one_line

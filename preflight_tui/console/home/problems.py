@@ -9,7 +9,7 @@ from typing import ClassVar
 
 from preflight.events.masking import MASK
 from preflight.events.masking.names import HIDDEN_IN_SOURCE_EXCERPT
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.text_file import decode, read_limited
 from preflight.project.root import CONFIG_NAME
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.home.validation import Finding, findings

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from preflight.project.parsing.source import pause_collector
+from preflight.parsing.source import pause_collector
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.home.live import Live
 from preflight_tui.console.home.model import load_overview

@@ -11,7 +11,7 @@ from typing import NamedTuple, cast
 
 from textual.keys import Keys
 
-from preflight.project.parsing.text_file import (
+from preflight.parsing.text_file import (
     decode,
     encoding_message,
     paste_error_hint,

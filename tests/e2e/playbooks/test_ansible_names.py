@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from preflight.project.templating.ansible_names import FACTS, NAMES
+from preflight.templating.ansible_names import FACTS, NAMES
 from tests.support.command import environment, preflight
 from tests.support.site import Site
 

@@ -8,8 +8,8 @@ import pytest
 from preflight.errors import TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import Script
-from preflight.project.templating.references import KNOWN_KEYS
 from preflight.targets.windows import scripts
+from preflight.templating.references import KNOWN_KEYS
 from tests.support.processes import LineCollector
 from tests.support.windows.machine import sh
 from tests.support.windows.scripts import assert_responds

@@ -11,8 +11,8 @@ from preflight.engine.preparation import try_prepare
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import RawProject
 from preflight.project.playbook.raw import RawPlaybook, RawTask
-from preflight.project.templating.dialect import Dialect
 from preflight.request import Request
+from preflight.templating.dialect import Dialect
 from tests.support.command import preflight
 from tests.support.pages import PAGES
 

@@ -15,7 +15,7 @@ from preflight.module_support.params import Account, as_text, quote_path
 from preflight.module_support.paths.homes import HAND_OVER, shown_owner
 from preflight.module_support.paths.inspection import NO_NAME, PathState, link_warnings
 from preflight.module_support.script_output import assign, expect
-from preflight.project.parsing.modes import RelativeMode, parse_mode
+from preflight.parsing.modes import RelativeMode, parse_mode
 from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
 from preflight.warnings import NamedWarning, Warn
 

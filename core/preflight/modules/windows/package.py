@@ -56,7 +56,7 @@ from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.modules.windows.support.installers import InstallerModule
 from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check, script
-from preflight.project.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list
 from preflight.project.playbook.model import OtherModule
 from preflight.system import packed
 from preflight.transfers.content import Content, content_at, put_content

@@ -78,7 +78,7 @@ from preflight.modules.windows.support.registry_data import (
     parse_number,
 )
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
-from preflight.project.nested import as_dict
+from preflight.parsing.nested import as_dict
 from preflight.project.playbook.model import is_builtin_action
 from preflight.warnings import NamedWarning, Warn
 

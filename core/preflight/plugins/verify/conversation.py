@@ -14,10 +14,10 @@ from typing import cast
 
 import msgspec
 
+from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import COPY, DEVICE, FILE_ERRORS, FILES, RESULTS, DeviceInfo, is_int
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
-from preflight.project.nested import as_dict, as_list
 
 Frame = dict[str, object]
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import cast
 
-from preflight.project.nested import as_list
+from preflight.parsing.nested import as_list
 
 _MAX_DEPTH = 20
 _TEXTS = (  # candidates for a pattern or format; the first match wins

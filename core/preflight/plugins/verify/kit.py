@@ -15,6 +15,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA, is_int
@@ -30,7 +31,6 @@ from preflight.plugins.verify.driver import Driver
 from preflight.plugins.verify.example_params import example_params
 from preflight.plugins.verify.requirements import Need
 from preflight.plugins.verify.targets import KitTarget, MemoryTarget, OperationError
-from preflight.project.nested import as_dict, as_list
 
 S = TypeVar("S")
 T = TypeVar("T")

@@ -21,12 +21,12 @@ import msgspec
 
 from preflight.errors import ConfigError, PluginError
 from preflight.events.masking import MASK
+from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import PARAMS_SCHEMA, read_handshake
 from preflight.plugins.trace import TRACE_FORMAT
 from preflight.plugins.verify.conversation import Frame, id_key, serialize
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.sdk_messages import with_current_wording
-from preflight.project.nested import as_dict, as_list
 
 _MESSAGE_MEMBERS = ("/error", "/message", "/line")  # never a script, a path or file content
 # The part of the path of a plugin's own file that differs in a bundle, or in another checkout.

@@ -8,10 +8,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from preflight.errors import ConfigError
+from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.text_file import misnamed
 from preflight.project.actions.remote import ACTION_NAME, is_remote, locate
 from preflight.project.builtin_folders import BUILTIN_FOLDERS
-from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.parsing.text_file import misnamed
 
 BUILTIN_PREFIX = "preflight/"
 _PROJECT_FOLDER = "actions"

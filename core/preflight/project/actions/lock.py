@@ -15,8 +15,8 @@ from typing import Literal
 import msgspec
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.parsing.syntax import unfinished_merge
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.syntax import unfinished_merge
+from preflight.parsing.text_file import decode, read_limited
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 

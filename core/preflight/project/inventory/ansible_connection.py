@@ -7,10 +7,10 @@ import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.ansible_vault import encrypted_message, is_encrypted
+from preflight.parsing.ansible_vault import encrypted_message, is_encrypted
+from preflight.parsing.nested import texts_in
 from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
-from preflight.project.nested import texts_in
 from preflight.project.untemplated import as_reference
 from preflight.warnings import NamedWarning, Warn
 

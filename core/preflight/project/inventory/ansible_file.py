@@ -15,6 +15,10 @@ from pathlib import Path
 from typing import NamedTuple, cast
 
 from preflight.errors import ConfigError, Problem
+from preflight.parsing.nested import KeyPath, as_dict
+from preflight.parsing.source import Source, parse_source, read_text
+from preflight.parsing.syntax import unfinished_merge
+from preflight.parsing.text_file import paste_error_hint
 from preflight.project.inventory.ansible_yaml import (
     VAULT_HEADER,
     AnsibleBuilder,
@@ -23,10 +27,6 @@ from preflight.project.inventory.ansible_yaml import (
 )
 from preflight.project.inventory.csv_hosts import MAX_HOSTS, is_spreadsheet
 from preflight.project.inventory.variable_files import Layer, Locate
-from preflight.project.nested import KeyPath, as_dict
-from preflight.project.parsing.source import Source, parse_source, read_text
-from preflight.project.parsing.syntax import unfinished_merge
-from preflight.project.parsing.text_file import paste_error_hint
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_PROBLEMS = 100  # in the wrong file every line is invalid

@@ -11,9 +11,9 @@ import yaml
 from yaml.constructor import SafeConstructor
 from yaml.resolver import Resolver
 
-from preflight.project.ansible_vault import ENCRYPTED
-from preflight.project.nested import KeyPath
-from preflight.project.parsing.source import PLAIN, Builder, Source
+from preflight.parsing.ansible_vault import ENCRYPTED
+from preflight.parsing.nested import KeyPath
+from preflight.parsing.source import PLAIN, Builder, Source
 from preflight.warnings import NamedWarning, Warn
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"

@@ -15,7 +15,10 @@ from msgspec.structs import replace
 
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, ProblemT, sort_problems
-from preflight.project.ansible_vault import is_encrypted
+from preflight.parsing.ansible_vault import is_encrypted
+from preflight.parsing.nested import KeyPath
+from preflight.parsing.source import Source
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.inventory.ansible_connection import (
     PASSWORDS,
     AnsibleLogin,
@@ -26,14 +29,11 @@ from preflight.project.inventory.ansible_yaml import AnsibleBuilder, VaultBuilde
 from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, HostEntry, make_hosts
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.variable_files import FOLDERS, Layer, Locate, VariableFiles
-from preflight.project.nested import KeyPath
-from preflight.project.parsing.source import Source
-from preflight.project.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation, convert, violations
-from preflight.project.templating.scope import REFERENCE
 from preflight.project.untemplated import literal_templates
 from preflight.system.listing import first_few
 from preflight.system.paths import resolve_path
+from preflight.templating.scope import REFERENCE
 from preflight.warnings import NamedWarning, Warn
 
 if TYPE_CHECKING:

@@ -13,10 +13,10 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.errors import ConfigError, Problem
+from preflight.parsing.booleans import parse_boolean
+from preflight.parsing.source import read_text, scalar
+from preflight.parsing.text_file import paste_error_hint
 from preflight.project.inventory.hosts import MAC_NAME, HostEntry
-from preflight.project.parsing.booleans import parse_boolean
-from preflight.project.parsing.source import read_text, scalar
-from preflight.project.parsing.text_file import paste_error_hint
 from preflight.project.schema import Violation, convert, violations
 from preflight.warnings import NamedWarning, Warn
 

@@ -11,8 +11,8 @@ from msgspec import UNSET, Meta, UnsetType
 
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import Duration, parse_duration
-from preflight.project.templating.scope import TargetNames
 from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
+from preflight.templating.scope import TargetNames
 
 Transport = Literal["local", "ssh", "winrm", "none"]
 KeyPolicy = Literal["accept-new", "strict", "insecure"]

@@ -22,7 +22,7 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from preflight.project.ansible_vault import without_partial_lists
+from preflight.parsing.ansible_vault import without_partial_lists
 from preflight.project.inventory.ansible_connection import PASSWORDS
 from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.variable_files import Layer, Locate

@@ -10,14 +10,14 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.project.ansible_vault import ENCRYPTED, encrypted_paths
+from preflight.parsing.ansible_vault import ENCRYPTED, encrypted_paths
+from preflight.parsing.nested import as_dict
+from preflight.parsing.source import Source, pause_collector, read_source
+from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.text_file import misnamed
 from preflight.project.inventory.assembly import RawInventory, read_inventory
 from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host
 from preflight.project.inventory.layers import InventoryVariables
-from preflight.project.nested import as_dict
-from preflight.project.parsing.source import Source, pause_collector, read_source
-from preflight.project.parsing.suggest import did_you_mean
-from preflight.project.parsing.text_file import misnamed
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.selection import Selection, is_pattern, matches_any

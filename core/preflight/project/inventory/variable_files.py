@@ -11,10 +11,10 @@ from typing import TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem
-from preflight.project.ansible_vault import ENCRYPTED_FILE_MESSAGE
+from preflight.parsing.ansible_vault import ENCRYPTED_FILE_MESSAGE
+from preflight.parsing.nested import as_dict
+from preflight.parsing.source import Builder, Source, parse_source, read_text
 from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
-from preflight.project.nested import as_dict
-from preflight.project.parsing.source import Builder, Source, parse_source, read_text
 from preflight.warnings import NamedWarning, Warn
 
 Locate: TypeAlias = Callable[[str], Problem]

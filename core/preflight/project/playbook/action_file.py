@@ -8,7 +8,7 @@ import msgspec
 
 from preflight.project.playbook.model import Role
 from preflight.project.playbook.steps import Step
-from preflight.project.templating.inputs import Input
+from preflight.templating.inputs import Input
 
 
 class ActionFile(msgspec.Struct, frozen=True, kw_only=True):

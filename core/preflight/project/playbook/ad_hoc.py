@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence, Set
 from typing import cast
 
 from preflight.events.masking import truncate
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
 

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from preflight.advice import Advice
-from preflight.project.nested import KeyPath, as_dict, as_list
+from preflight.parsing.nested import KeyPath, as_dict, as_list
 from preflight.project.playbook.ansible_windows import MISSING_FILE, SHARE_LOGIN, WINDOWS_HINTS
 from preflight.project.playbook.model import Builtins
 

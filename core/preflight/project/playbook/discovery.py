@@ -6,7 +6,7 @@ import os
 import re
 from pathlib import Path
 
-from preflight.project.parsing.text_file import decode, read_limited, strip_bom
+from preflight.parsing.text_file import decode, read_limited, strip_bom
 from preflight.project.root import CONFIG_NAME
 
 _MAX_DEPTH = 3

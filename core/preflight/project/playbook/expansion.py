@@ -15,7 +15,7 @@ from preflight.project.playbook.model import Action, Role, TaskSpec
 from preflight.project.playbook.other_roles import OtherRoles
 from preflight.project.playbook.raw import merge_become
 from preflight.project.playbook.steps import Step
-from preflight.project.templating.inputs import Inputs
+from preflight.templating.inputs import Inputs
 
 MAX_TASKS = 100_000  # nested actions can multiply exponentially
 _Become = dict[str, object] | None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from preflight.project.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean
 from preflight.project.playbook.model import TaskSpec
 
 

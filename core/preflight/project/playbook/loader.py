@@ -11,9 +11,9 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.project.nested import as_dict, as_list, as_str
-from preflight.project.parsing.source import Source, read_source
-from preflight.project.parsing.suggest import did_you_mean, nearest
+from preflight.parsing.nested import as_dict, as_list, as_str
+from preflight.parsing.source import Source, read_source
+from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.ansible import foreign_keys, has_plays
 from preflight.project.playbook.config_namesakes import with_config_files
@@ -40,10 +40,10 @@ from preflight.project.playbook.task_keys import key_text, task_keys
 from preflight.project.playbook.used_vars import link_results
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import convert as as_type
-from preflight.project.templating.inputs import Input, coerce
-from preflight.project.templating.template import has_template
 from preflight.project.variables import merge_into
 from preflight.system.paths import case_hint, resolve_path
+from preflight.templating.inputs import Input, coerce
+from preflight.templating.template import has_template
 
 _MAX_DEPTH = 100  # nesting of 'import' or 'uses'
 

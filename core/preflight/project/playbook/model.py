@@ -13,13 +13,13 @@ from typing import Literal, Protocol
 import msgspec
 
 from preflight.errors import Problem
+from preflight.parsing.source import Source
 from preflight.project.builtin_folders import BUILTIN_FOLDERS
-from preflight.project.parsing.source import Source
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_of
-from preflight.project.templating.inputs import Inputs
 from preflight.system import packed
 from preflight.system.paths import resolve_path
+from preflight.templating.inputs import Inputs
 from preflight.warnings import NamedWarning, Warn
 
 HEALTH_PREFIX = "health:"

@@ -13,7 +13,7 @@ from pathlib import Path
 from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.model import Role
 from preflight.project.playbook.steps import Step
-from preflight.project.templating import ansible_names
+from preflight.templating import ansible_names
 
 
 class OtherRoles:

@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
-from preflight.project.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list
 from preflight.project.playbook.model import (
     bundled_name,
     folders_for,

@@ -8,8 +8,8 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from preflight.project.nested import as_dict, as_list, texts_with_paths
-from preflight.project.parsing.suggest import nearest, synonym_in
+from preflight.parsing.nested import as_dict, as_list, texts_with_paths
+from preflight.parsing.suggest import nearest, synonym_in
 from preflight.project.playbook.ansible import (
     KEYWORD_HINTS,
     by_name,
@@ -22,8 +22,8 @@ from preflight.project.playbook.model import Builtins, ModuleSyntax, OtherModule
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import Violation, violations
 from preflight.project.settings import Duration
-from preflight.project.templating.inputs import Input
 from preflight.project.warning_names import unknown_warning
+from preflight.templating.inputs import Input
 
 _KEY_HINTS = KEYWORD_HINTS | {
     "environment": "only commands take variables: set the param 'env' of shell or powershell",

@@ -12,13 +12,13 @@ from pathlib import Path
 
 import yaml
 
-from preflight.project.ansible_vault import without_partial_lists
+from preflight.parsing.ansible_vault import without_partial_lists
+from preflight.parsing.nested import KeyPath
+from preflight.parsing.source import Source
 from preflight.project.inventory.ansible_yaml import AnsibleBuilder
 from preflight.project.inventory.variable_files import VariableFiles
-from preflight.project.nested import KeyPath
-from preflight.project.parsing.source import Source
 from preflight.project.playbook.model import Role
-from preflight.project.templating.scope import WITH_TAGS
+from preflight.templating.scope import WITH_TAGS
 from preflight.warnings import NamedWarning, Warn
 
 _NAMES = ("main.yml", "main.yaml", "main.json", "main")  # Ansible reads the first that exists
@@ -46,7 +46,7 @@ class _RoleBuilder(_ActionBuilder):
         """Keep the backslashes inside ``{{ }}``, which Ansible does not read as escapes."""
         value = super().value_of(node, path)
         if isinstance(value, str) and "\\" in value.partition("{{")[2]:
-            from preflight.project.templating.like_ansible import with_literal_backslashes  # slow
+            from preflight.templating.like_ansible import with_literal_backslashes  # slow
 
             return with_literal_backslashes(value)
         return value
@@ -56,7 +56,7 @@ def _backslash_warnings(source: Source) -> Iterator[NamedWarning]:
     """Release 0.7.0 read the backslashes of a role's variables as escapes."""
     for node, path in source.scalars():
         if node.tag != "!unsafe" and "\\" in node.value.partition("{{")[2]:
-            from preflight.project.templating import like_ansible  # slow
+            from preflight.templating import like_ansible  # slow
 
             if like_ansible.has_doubled_backslashes(node.value):
                 cause = r"inside {{ }}, \\ stays two backslashes, as in Ansible"

@@ -8,9 +8,9 @@ import msgspec
 
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.roles import roles_around, visible_in
-from preflight.project.templating.results import Result
-from preflight.project.templating.scope import RoleNames
-from preflight.project.templating.template import Scope, evaluate_condition
+from preflight.templating.results import Result
+from preflight.templating.scope import RoleNames
+from preflight.templating.template import Scope, evaluate_condition
 
 
 class Scopes:

@@ -11,8 +11,8 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.errors import Problem
-from preflight.project.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
-from preflight.project.parsing.source import Source
+from preflight.parsing.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
+from preflight.parsing.source import Source
 from preflight.project.playbook.ansible import module_hint
 from preflight.project.playbook.model import Builtins, TaskSpec
 from preflight.project.playbook.raw import (
@@ -28,7 +28,7 @@ from preflight.project.playbook.raw import (
 )
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import parse_duration
-from preflight.project.templating.template import check_template
+from preflight.templating.template import check_template
 
 _TEMPLATE = "content_template"  # in Preflight 1.0, the template text rather than a file name
 _NOT_A_PATH = re.compile(r"[\n=\"'<>|*?]|..:|^[^./\\]*\s[^./\\]*$")  # ignoring placeholders

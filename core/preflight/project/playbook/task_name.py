@@ -7,7 +7,7 @@ variable, so it is a mistake only where no such variable exists.
 from __future__ import annotations
 
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import required_vars
+from preflight.templating.template import required_vars
 
 
 def item_paths_in_name(task: TaskSpec) -> frozenset[tuple[str, ...]]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from preflight.project.nested import texts_in
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.nested import texts_in
+from preflight.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source
 from preflight.project.playbook.roles import every_value
 

@@ -8,7 +8,7 @@ from typing import NamedTuple, cast
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
-from preflight.project.nested import as_dict, texts_in
+from preflight.parsing.nested import as_dict, texts_in
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
     Action,
@@ -18,8 +18,8 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_texts import read_template
-from preflight.project.templating.template import mentioned_vars
 from preflight.project.variables import merge_into
+from preflight.templating.template import mentioned_vars
 
 _Chain = tuple[str, ...]
 

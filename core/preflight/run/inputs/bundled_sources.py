@@ -7,13 +7,13 @@ from functools import partial
 from pathlib import Path
 
 from preflight.errors import ModuleError
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.playbook.plugin_sources import may_be_path
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 
 VerifyFolder = Callable[[str, Path, Collection[str]], None]
 """Raises if a source folder, given by name and path, is incomplete under the exclude patterns."""

@@ -12,7 +12,7 @@ from textwrap import indent
 from preflight.events.masking import truncate
 from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.module import Args
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.run.inputs.displayed_params import whole_params
 from preflight.run.inputs.task_inputs import TaskInputs
 

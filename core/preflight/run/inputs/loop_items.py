@@ -10,8 +10,8 @@ import msgspec
 from preflight.errors import PreflightError, Reason
 from preflight.events.masking import truncate
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition, loop, render
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition, loop, render
 
 
 class LoopItems:

@@ -28,11 +28,9 @@ from msgspec.structs import replace
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
 from preflight.interfaces.effects import CONTENT, Effects, Touch
+from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.project.inventory.hosts import Host
-from preflight.project.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.used_vars import Text, mentioned_names, task_vars, texts_of
-from preflight.project.templating import ansible_names
-from preflight.project.templating.secret_names import secret_names
 from preflight.run.inputs.path_marks import (
     Mark,
     marks_left,
@@ -42,6 +40,8 @@ from preflight.run.inputs.path_marks import (
 )
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, significant_fields
+from preflight.templating import ansible_names
+from preflight.templating.secret_names import secret_names
 
 # Labels, and the keys that differ with the playbook that imports the task.
 _EXEMPT = frozenset(

@@ -17,8 +17,8 @@ from typing import NamedTuple
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
-from preflight.project.nested import texts_in
-from preflight.project.parsing.text_file import decode, read_limited
+from preflight.parsing.nested import texts_in
+from preflight.parsing.text_file import decode, read_limited
 from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
 from preflight.project.playbook.plugin_sources import (
     DESTINATION_PARAM,
@@ -27,7 +27,6 @@ from preflight.project.playbook.plugin_sources import (
     SourceLookup,
     may_be_path,
 )
-from preflight.project.templating.scope import Scope, has_template
 from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems
 from preflight.sources.digests import (
@@ -40,6 +39,7 @@ from preflight.sources.digests import (
     hash_source,
 )
 from preflight.system import packed
+from preflight.templating.scope import Scope, has_template
 
 _MAX_NAMED_FILES = 1000  # beyond it, a refusal names only the source folder
 

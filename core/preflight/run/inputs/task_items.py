@@ -16,9 +16,9 @@ from typing import NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render, render_text
 from preflight.run.inputs.loop_items import LoopItems
+from preflight.templating.scope import Scope
+from preflight.templating.template import render, render_text
 
 _MAX_KEPT_CHARS = 8 * 1024 * 1024
 _ENTRY_CHARS = 200  # roughly the memory that an entry takes besides its values

@@ -9,13 +9,13 @@ from contextlib import suppress
 from preflight.errors import PreflightError
 from preflight.interfaces.effects import Touch, follow_links, on_path
 from preflight.interfaces.resources import Resource
-from preflight.project.nested import texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.playbook.scopes import Scopes
 from preflight.project.playbook.used_vars import Text, mentioned_names
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
 from preflight.run.inputs.loop_items import is_guarded
 from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 from preflight.warnings import Warn
 
 UNLISTED = Warn.UNLISTED_DELETION.saying(

@@ -15,14 +15,12 @@ from msgspec.structs import replace
 from preflight.errors import ConfigError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Become
+from preflight.parsing.nested import texts_in
 from preflight.plan import review_formats as formats
 from preflight.plan.review import Fingerprint
 from preflight.plan.review_formats import CURRENT, Format, not_covered, version_2_definition
-from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.used_vars import Text, task_vars, texts_of
-from preflight.project.templating.secret_names import secret_names
-from preflight.project.templating.template import render
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.hashing import (
@@ -37,6 +35,8 @@ from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference, not_a
 from preflight.run.state.digests import significant_fields
 from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
+from preflight.templating.secret_names import secret_names
+from preflight.templating.template import render
 from preflight.warnings import NamedWarning
 
 

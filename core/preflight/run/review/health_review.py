@@ -11,12 +11,12 @@ from msgspec.structs import replace
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review_formats import CURRENT
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import refuse_secret
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import BoundInputs
 from preflight.run.review.hashing import Hasher, changed_parts, clues_to, keyed_digest
 from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference
+from preflight.templating.scope import refuse_secret
 
 
 async def health_digest(plan: TargetPlan, context: TargetContext) -> str:

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from preflight.errors import PreflightError
 from preflight.events import Change
 from preflight.interfaces.module import ItemResult
+from preflight.parsing.nested import as_dict, texts_in
 from preflight.plan.planner import TargetPlan
-from preflight.project.nested import as_dict, texts_in
 from preflight.project.playbook.used_vars import Text, task_vars, texts_of
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.gate import Sources, TaskChange

@@ -11,7 +11,7 @@ from urllib.parse import quote, unquote
 import msgspec
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.text_file import read_limited
+from preflight.parsing.text_file import read_limited
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import PlaybookState
 from preflight.run.state.old_formats import read_old_tasks

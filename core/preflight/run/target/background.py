@@ -13,10 +13,10 @@ from preflight.errors import PreflightError
 from preflight.interfaces.effects import CHANGES_ANYTHING, EffectIndex, Effects, Touch, on_path
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.plugin_sources import DESTINATION_PARAM
-from preflight.project.templating.scope import has_template
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.task.task_run import resolve_task
+from preflight.templating.scope import has_template
 
 
 class BackgroundTasks:

@@ -7,8 +7,8 @@ from contextlib import suppress
 from typing import cast
 
 from preflight.errors import PreflightError, Reason
-from preflight.project.nested import as_dict
-from preflight.project.templating.results import Result, Unavailable
+from preflight.parsing.nested import as_dict
+from preflight.templating.results import Result, Unavailable
 
 _DIFFERS = Unavailable(
     Reason.NOT_RESUMABLE,

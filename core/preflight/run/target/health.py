@@ -28,12 +28,12 @@ from preflight.events import (
 from preflight.events.masking import truncate
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import STATUS_FIELDS, Result
 from preflight.run.context import TargetContext, discard_lines
 from preflight.run.state.digests import canonical_json
 from preflight.run.sudo.asker import postpone_timeout
 from preflight.run.task.results import absent_results
 from preflight.run.task.task_run import TaskRun
+from preflight.templating.results import STATUS_FIELDS, Result
 
 DEFAULT_TIMEOUT_S = 300.0
 """The limit for a check that has none, so that one hung target cannot stall a fleet."""

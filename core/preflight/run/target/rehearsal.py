@@ -9,7 +9,6 @@ from preflight.errors import Reason
 from preflight.events import Status, Violation
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import Result
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.comparing import ComparingReview
@@ -18,6 +17,7 @@ from preflight.run.review.refusal import CHECK_AGAIN, ReviewError
 from preflight.run.review.target_review import TargetReview
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun
+from preflight.templating.results import Result
 
 _ONLY_KNOWN_HERE = f"it is still due from an earlier run{Advice.REVIEW_HERE}"
 

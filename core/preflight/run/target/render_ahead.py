@@ -15,12 +15,12 @@ from preflight.events import Status
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.template import evaluate_condition, has_template
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.task_run import TaskRun
+from preflight.templating.template import evaluate_condition, has_template
 
 
 class RenderingError(Exception):

@@ -38,8 +38,8 @@ from preflight.interfaces.effects import (
 )
 from preflight.interfaces.module import ItemResult
 from preflight.interfaces.resources import Resource
+from preflight.parsing.nested import texts_in
 from preflight.plan.planner import CompletedTask, TargetPlan
-from preflight.project.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_basis import BasisDigests

@@ -28,10 +28,10 @@ from preflight.notes.changes import ChangeTracker, last_change
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope, has_template
-from preflight.project.templating.template import render
 from preflight.run.context import RunContext
 from preflight.run.target.outcomes import Outcomes
+from preflight.templating.scope import Scope, has_template
+from preflight.templating.template import render
 from preflight.warnings import NamedWarning
 
 

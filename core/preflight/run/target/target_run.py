@@ -28,8 +28,6 @@ from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
-from preflight.project.templating.derived import DerivedSecrets
-from preflight.project.templating.scope import Scope
 from preflight.run.context import RunContext, TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.requirements import RequirementChecker
@@ -52,6 +50,8 @@ from preflight.run.target.resumption import finished_changes, obstacles_to_retry
 from preflight.run.target.target_report import TargetReport
 from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
+from preflight.templating.derived import DerivedSecrets
+from preflight.templating.scope import Scope
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""

@@ -16,7 +16,6 @@ from preflight.events.warning_gate import warning_event
 from preflight.interfaces.effects import Touch
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import Result
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
@@ -26,6 +25,7 @@ from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.results import absent_results, with_earlier_changes
 from preflight.run.task.task_run import TaskRun, resolve_task
+from preflight.templating.results import Result
 from preflight.warnings import NamedWarning, Warn
 
 _LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying("due, but left out by the tags: apply without them")

@@ -11,12 +11,12 @@ from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import to_json
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
-from preflight.project.nested import as_dict
+from preflight.parsing.nested import as_dict
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.results import OUTPUT_FIELDS, UNKNOWN, Result, Unavailable
-from preflight.project.templating.template import evaluate_condition
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests
+from preflight.templating.results import OUTPUT_FIELDS, UNKNOWN, Result, Unavailable
+from preflight.templating.template import evaluate_condition
 
 _TRUNCATED = Unavailable(
     Reason.TEMPLATE_ERROR,

@@ -13,8 +13,6 @@ from preflight.interfaces.effects import Touch
 from preflight.project.actions.remote import is_remote
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
-from preflight.project.templating.scope import template_error
-from preflight.project.templating.template import render
 from preflight.redaction import without_hidden_content
 from preflight.run.context import TargetContext
 from preflight.run.inputs.displayed_params import display_params
@@ -22,6 +20,8 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.output import TaskOutputBuffer
 from preflight.run.task.results import TaskResults
+from preflight.templating.scope import template_error
+from preflight.templating.template import render
 
 _READ_ONLY_ADVICE = (
     "check ignores changed_when: if this only reads, write 'read_only: true' instead"

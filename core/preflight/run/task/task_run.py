@@ -38,9 +38,6 @@ from preflight.interfaces.target import Become
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.results import Result
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import evaluate_condition, render
 from preflight.run.context import Modules, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
 from preflight.run.inputs.state_digests import due_indexes
@@ -67,6 +64,9 @@ from preflight.run.task.plugin_loop import PluginLoopScheduler
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
+from preflight.templating.results import Result
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition, render
 
 _log = logging.getLogger(__name__)
 

@@ -24,7 +24,7 @@ from requests.utils import requote_uri
 
 from preflight.events import masking
 from preflight.events.masking import MASK, Secrets
-from preflight.project.templating.filters import FILTERS
+from preflight.templating.filters import FILTERS
 from preflight.text import escape_controls
 
 CANARY = 'c4n\'ry "$HOME" \\ pä/ss+w=rd; 秘密'

@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.plan.ansible_facts import wanted_facts
-from preflight.project.templating.ansible_names import FACTS
+from preflight.templating.ansible_names import FACTS
 from tests.unit.preflight.plan.test_planner import make_playbook, plans, task
 
 

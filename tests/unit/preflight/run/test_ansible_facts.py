@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from preflight.project.templating.results import Unavailable
 from preflight.run.target.ansible_facts import hardware, posix, windows
 from preflight.run.target.ansible_facts.report import Report
+from preflight.templating.results import Unavailable
 
 
 def system(os_release, lsb="", **files):

@@ -12,8 +12,8 @@ from preflight.interfaces.target import Account, Target
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import Scope
 from preflight.run.requirements import RequirementChecker
+from preflight.templating.template import Scope
 
 NEEDS = {"rooted": Requirements(root=True), "reboot": Requirements(root=True, remote=True)}
 

@@ -24,9 +24,9 @@ from preflight.events import (
 from preflight.interfaces.module import ApplyResult, Args, TaskContext
 from preflight.interfaces.target import UNCONFIRMED, ExecResult, KillReport
 from preflight.project.playbook.model import Action, TaskSpec
-from preflight.project.templating.inputs import Inputs
 from preflight.run.runner import Runner, RunOptions
 from preflight.targets.local.target import LocalTarget
+from preflight.templating.inputs import Inputs
 from tests.support.runner_harness import FakeModule, RunnerHarness, SlowTarget, run, task
 from tests.support.waiting import advance_clock, wait_forever, yield_to_loop
 

@@ -9,7 +9,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from preflight.errors import ConfigError
-from preflight.project.parsing.source import parse_source
+from preflight.parsing.source import parse_source
 from preflight.secrets.config_editor import set_value
 
 DB = ("secrets", "entries", "db")

@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
+from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import BATCH, RECHECK
 from preflight.plugins.verify.conversation import ConformanceError, Frame, error_code, id_key
 from preflight.plugins.verify.kit import Kit, Scenario
-from preflight.project.nested import as_dict, as_list
 
 Outcome = tuple[object, bool]  # needs_change, and whether it failed
 Args = Mapping[str, object]

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import socket
 
+from preflight.parsing.nested import as_dict
 from preflight.plugins.protocol import DEVICE
 from preflight.plugins.rpc.messages import NO_TARGET
 from preflight.plugins.verify.conversation import TARGET, ConformanceError, Frame
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 from preflight.plugins.verify.scenarios.cancellation import GRACE_S
-from preflight.project.nested import as_dict
 
 _WAIT_S = 1.0  # for the plugin to connect and begin to wait
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 import msgspec
 
+from preflight.parsing.nested import as_dict
 from preflight.plugins.files import DENIED
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import (
@@ -29,7 +30,6 @@ from preflight.plugins.verify.conversation import (
     Frame,
 )
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
-from preflight.project.nested import as_dict
 
 
 def become(kit: Kit) -> None:

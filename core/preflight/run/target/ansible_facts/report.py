@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from preflight.errors import Reason
-from preflight.project.templating.results import Unavailable
+from preflight.templating.results import Unavailable
 
 
 class Report:

@@ -8,9 +8,9 @@ from preflight.engine.preparation import prepare
 from preflight.engine.validation import all_errors, all_warnings
 from preflight.errors import ConfigError, PreflightError
 from preflight.project.playbook.roles import visible_in
-from preflight.project.templating.renderer import Renderer
-from preflight.project.templating.scope import Scope
 from preflight.request import Request
+from preflight.templating.renderer import Renderer
+from preflight.templating.scope import Scope
 
 VAULT = '!vault "$ANSIBLE_VAULT;1.1;AES256\\n3031"'
 PASSWORD = f"password: {VAULT}"

@@ -12,7 +12,7 @@ from preflight.modules import BUILTINS
 from preflight.modules.service import ServiceParams
 from preflight.modules.windows.scheduled_task import bind_scheduled_task
 from preflight.project.playbook.ansible import KEYWORD_HINTS, MODULE_HINTS
-from preflight.project.templating.ansible_names import HINTS, NAMES
+from preflight.templating.ansible_names import HINTS, NAMES
 from tests.support.site import Site, sh
 
 

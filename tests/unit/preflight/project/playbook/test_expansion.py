@@ -16,8 +16,8 @@ from preflight.modules import BUILTINS
 from preflight.project.actions import find_action
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.templating.scope import Scope
-from preflight.project.templating.template import render
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
 

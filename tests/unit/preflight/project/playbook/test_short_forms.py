@@ -9,7 +9,7 @@ import pytest
 
 from preflight.modules import BUILTINS
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import Scope, evaluate_condition
+from preflight.templating.template import Scope, evaluate_condition
 from tests.support.playbooks import load_playbook
 
 

@@ -8,10 +8,10 @@ import pytest
 from preflight.engine import Engine
 from preflight.engine.preparation import prepare
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.scope import Scope
 from preflight.request import Request
 from preflight.run.inputs import task_items
 from preflight.run.inputs.task_items import TaskItems
+from preflight.templating.scope import Scope
 
 
 @pytest.mark.parametrize("dry_run", [False, True])

@@ -43,11 +43,11 @@ from preflight.plan.planner import TargetPlan
 from preflight.plugins.module import PluginModule
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.templating.template import Scope
 from preflight.run.context import RunContext
 from preflight.run.review.refusal import ReviewError
 from preflight.run.runner import Runner, RunOptions
 from preflight.targets.local.target import LocalTarget
+from preflight.templating.template import Scope
 from tests.support.events import Recorder
 from tests.support.waiting import default_timeout, wait_forever, yield_to_loop
 

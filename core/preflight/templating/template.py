@@ -1,0 +1,140 @@
+"""Entry points for rendering and validating templates.
+
+Each string is rendered once: data from a target is inserted, never treated as a template. The
+parser and the renderer are imported on first use, because Jinja takes 0.1 s to import.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import closing
+from functools import lru_cache
+from typing import TYPE_CHECKING, NamedTuple
+
+from preflight.errors import PreflightError
+from preflight.templating.scope import WITH_TAGS, Scope, has_file_syntax, has_template
+
+if TYPE_CHECKING:
+    from preflight.templating.renderer import Loop, Renderer
+
+_CACHE_SIZE = 4096  # large playbooks repeat the same strings
+
+
+def render(value: object, scope: Scope) -> object:
+    """Render every string in ``value``, recursing into lists and map values.
+
+    A string that is a single placeholder keeps the value's type. Inside longer text, a boolean is
+    ``true`` or ``false``, null is empty, and a list or map is JSON. ``secret:NAME`` becomes that
+    secret. Raises :class:`PreflightError` with ``TEMPLATE_ERROR`` or ``SECRET_ERROR``.
+    """
+    if not has_template(value):
+        return value
+    with _renderer(scope) as renderer:
+        return renderer.value(value)
+
+
+def render_text(text: str, scope: Scope) -> str:
+    """Render a template file, which may also use blocks, comments and a ``#jinja2:`` header."""
+    with _renderer(scope, like_ansible=scope.in_roles) as renderer:
+        return renderer.text(text)
+
+
+def evaluate_condition(when: str | bool | None, scope: Scope) -> bool:
+    """Evaluate a condition: a boolean, or an expression with or without braces.
+
+    ``None`` is true. A string is false if it is empty, ``false``, ``no``, ``off`` or ``0``.
+    """
+    if when is None or isinstance(when, bool):
+        return when is not False
+    with _renderer(scope) as renderer:
+        return renderer.truth(when)
+
+
+def loop(
+    params: Mapping[str, object], when: str | bool | None, *, scope: Scope, names: tuple[str, ...]
+) -> Loop:
+    """Compile a task's params and condition for a loop with the loop variables ``names``."""
+    from preflight.templating.renderer import Loop
+
+    return Loop(params, when, scope=scope, names=names)
+
+
+@lru_cache(maxsize=_CACHE_SIZE)
+def check_template(text: str, *, condition: bool = False, names: tuple[str, ...] = ()) -> str:
+    """Return the message of a template's first static error, or an empty string.
+
+    With ``condition``, the text is a ``when``. ``names`` are the loop variables in scope.
+    """
+    if not condition and "{{" not in text:
+        return ""
+    if text.startswith(WITH_TAGS):
+        return check_template_file(text, names)[1]
+    from preflight.templating import errors, parser, references
+
+    try:
+        tree = parser.parse(text, condition=condition, names=names)
+    except PreflightError as exc:
+        return exc.message
+    message = next(references.unknown_facts(tree), "")
+    return message and f"{errors.shorten(text)}: {message}"
+
+
+@lru_cache(maxsize=_CACHE_SIZE)
+def check_template_file(text: str, names: tuple[str, ...] = ()) -> tuple[int, str]:
+    """Return the line and message of a template file's first error, or ``(0, "")``."""
+    if not has_file_syntax(text):
+        return 0, ""
+    from preflight.templating import parser
+
+    return parser.check_template_file(text, names)
+
+
+def required_vars(
+    text: str, *, condition: bool = False, names: tuple[str, ...] = (), file: bool = False
+) -> frozenset[tuple[str, ...]]:
+    """Return the variables that a template requires, as key paths below ``vars``.
+
+    An invalid template requires none. With ``file``, the text is that of a template file.
+    """
+    try:
+        return _variables(text, names, condition=condition, file=file).required
+    except PreflightError:
+        return frozenset()
+
+
+def mentioned_vars(
+    text: str, *, condition: bool = False, names: tuple[str, ...] = (), file: bool = False
+) -> frozenset[tuple[str, ...]]:
+    """Return the key paths of all variables that a template may read; ``()`` means any.
+
+    With ``file``, the text is that of a template file.
+    """
+    return _variables(text, names, condition=condition, file=file).mentioned
+
+
+class _Variables(NamedTuple):
+    required: frozenset[tuple[str, ...]] = frozenset()
+    mentioned: frozenset[tuple[str, ...]] = frozenset()
+
+
+@lru_cache(maxsize=_CACHE_SIZE)
+def _variables(text: str, names: tuple[str, ...], *, condition: bool, file: bool) -> _Variables:
+    if not condition and "{{" not in text and not (file and has_file_syntax(text)):
+        return _Variables()
+    from preflight.templating.parser import parse, parse_file
+    from preflight.templating.references import mentioned_paths, required_paths
+
+    if file or text.startswith(WITH_TAGS):
+        tree, bare = parse_file(text, names)
+    else:
+        tree, bare = parse(text, condition=condition, names=names), frozenset[str]()
+    return _Variables(
+        required=frozenset(required_paths(tree, bare)),
+        mentioned=frozenset((*mentioned_paths(tree), *((name,) for name in bare))),
+    )
+
+
+def _renderer(scope: Scope, *, like_ansible: bool = False) -> closing[Renderer]:
+    from preflight.templating.renderer import Renderer
+
+    return closing(Renderer(scope, like_ansible=like_ansible))
