@@ -13,8 +13,8 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
+from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.events import Change, Event, ItemFinished, Outlook, TargetStarted, TaskFinished
-from preflight.project.builtin_folders import BUILTIN_FOLDERS
 from preflight_tui.views.task_keys import builtin_action_of
 
 E = TypeVar("E", bound=Event)

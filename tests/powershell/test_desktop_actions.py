@@ -17,7 +17,7 @@ from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
 
-ACTIONS = files("preflight.project.actions")
+ACTIONS = files("preflight.builtin_actions")
 WINDOWS_10 = {"os": {"name": "Windows 10"}}
 PROFILES = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows NT\CurrentVersion\ProfileList"
 

@@ -8,7 +8,7 @@ from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
 
-SYNC = str(Path(__file__).parents[2] / "core/preflight/project/actions/git-sync/sync.ps1")
+SYNC = str(Path(__file__).parents[2] / "core/preflight/builtin_actions/git-sync/sync.ps1")
 DEFAULTS = {
     **dict.fromkeys(("DETACH", "CLEAN", "IGNORED", "SUBMODULES", "LFS"), "false"),
     **dict.fromkeys(("FETCH", "PRUNE", "TAGS", "RESET", "PARENT", "URL", "SAFE", "STRICT"), "true"),

@@ -404,7 +404,7 @@ def test_failures_leave_the_app_running(exhibit):
     for missing in ("biuld", "biuld.zip"):
         output = exhibit.deploy(code=1, build=missing)
         assert f"cannot read src '{missing}'" in output
-        assert "project/actions" not in output
+        assert "builtin_actions" not in output
     output = exhibit.deploy(verb="check", command="strat")
     assert "strat is neither in" in output
     assert "ended with exit code" not in output

@@ -12,7 +12,7 @@ from tests.support.folders import write_tree
 from tests.support.waiting import wait_until
 from tests.support.wine import TIMEOUT_S, terminal
 
-ACTIONS = files("preflight.project.actions")
+ACTIONS = files("preflight.builtin_actions")
 ACTION = files("preflight.launchers") / "windows-launcher"
 
 

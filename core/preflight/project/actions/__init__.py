@@ -7,11 +7,11 @@ import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.errors import ConfigError
 from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.actions.remote import ACTION_NAME, is_remote, locate
-from preflight.project.builtin_folders import BUILTIN_FOLDERS
 
 BUILTIN_PREFIX = "preflight/"
 _PROJECT_FOLDER = "actions"

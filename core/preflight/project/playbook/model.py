@@ -12,9 +12,9 @@ from typing import Literal, Protocol
 
 import msgspec
 
+from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.errors import Problem
 from preflight.parsing.source import Source
-from preflight.project.builtin_folders import BUILTIN_FOLDERS
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import project_of
 from preflight.system import packed

@@ -5,6 +5,7 @@ from pathlib import Path
 import jinja2
 import pytest
 
+from preflight import builtin_actions
 from preflight.errors import Reason
 from preflight.events import (
     Change,
@@ -14,7 +15,6 @@ from preflight.events import (
     TargetStarted,
     TaskFinished,
 )
-from preflight.project import actions
 from preflight_tui.views.own_scripts import OwnScripts, describe_file
 from preflight_tui.views.reasons import explain
 from preflight_tui.views.script_listing import ScriptListing
@@ -50,7 +50,7 @@ def test_only_our_commands_are_described(message, expected):
 
 
 def test_an_installed_script_shows_only_the_users_values():
-    source = Path(actions.__file__).with_name("linux-browser") / "browser.sh"
+    source = Path(builtin_actions.__file__).with_name("linux-browser") / "browser.sh"
     template = jinja2.Template(source.read_text(), comment_start_string="{##")
     old, new = (template.render(url=url) for url in ("old", "new"))
     path = "/etc/preflight/browser.sh"

@@ -82,7 +82,7 @@ def test_preflight_1_inputs_are_accepted(name: str) -> None:
 
 @pytest.mark.parametrize("name", [*INPUTS, *LINUX_ACTIONS])
 def test_inputs_are_documented_with_defaults_and_descriptions(name: str) -> None:
-    docs = Path(__file__).parents[5] / "docs/reference"
+    docs = Path(__file__).parents[4] / "docs/reference"
     system = "linux" if name in LINUX_ACTIONS else "windows"
     page = (docs / f"{system}-actions.md").read_text(encoding="utf-8")
     part = page.partition(f"## preflight/{name}\n")[2].partition("\n## ")[0]
